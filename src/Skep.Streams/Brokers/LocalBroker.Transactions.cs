@@ -7,7 +7,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Brokers;
 
-/// <summary>Ends transactions in the partitions that this broker leads.</summary>
+/// <summary>Follows and ends transactions in the partitions that this broker leads.</summary>
 internal sealed partial class LocalBroker
 {
     private const int MaxOrphansAtOnce = 1_000;
@@ -15,6 +15,15 @@ internal sealed partial class LocalBroker
     private static readonly TimeSpan OrphanPeriod = TimeSpan.FromSeconds(5);
 
     private HashSet<OpenWrite> _openAtLastCheck = [];
+
+    void IManagersListener.OnAnnounced(AnnouncedTransaction transaction)
+    {
+        foreach (PartitionKey key in transaction.Partitions)
+        {
+            Find(new PartitionId(Wire.Id(key.Topic), key.Index))?.Announce(
+                transaction.Id, transaction.Number, transaction.Producer.Id, (short)transaction.Producer.Epoch);
+        }
+    }
 
     void IManagersListener.OnMarkers(WriteMarkers request) => _ = WriteMarkersAsync(request);
 

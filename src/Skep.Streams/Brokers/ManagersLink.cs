@@ -28,6 +28,9 @@ internal interface IManagersListener
     /// <summary>The metadata have changed.</summary>
     void OnMetadata(StreamsMetadata metadata);
 
+    /// <summary>The coordinator has added partitions to a transaction.</summary>
+    void OnAnnounced(AnnouncedTransaction transaction);
+
     /// <summary>The coordinator has decided a transaction.</summary>
     void OnMarkers(WriteMarkers request);
 }
@@ -309,6 +312,10 @@ internal sealed partial class ManagersLink : IAsyncDisposable
                     call.Response.TrySetResult(message.Answer);
                 }
 
+                break;
+            case ManagersMessage.MessageOneofCase.Announced:
+                ApplyMetadata();
+                _listener.OnAnnounced(message.Announced);
                 break;
             case ManagersMessage.MessageOneofCase.Markers:
                 ApplyMetadata();

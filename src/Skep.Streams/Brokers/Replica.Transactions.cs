@@ -13,6 +13,9 @@ internal sealed partial class Replica
     private const int RebuildReadBytes = 1024 * 1024;
     private const int MaxRebuildReads = 64;
 
+    // By producer: the transactions that the coordinator has confirmed, until their first batch or their marker arrives.
+    private Dictionary<long, (string Id, VerificationGuard Guard)>? _announced;
+
     /// <summary>The offset up to which read_committed consumers may read.</summary>
     public long LastStableOffset
     {
@@ -40,6 +43,31 @@ internal sealed partial class Replica
         }
     }
 
+    /// <summary>Verifies a transaction before its first batch arrives. The announcement may be late, and follow the marker.</summary>
+    public void Announce(string id, long number, long producerId, short producerEpoch)
+    {
+        lock (_log.Gate)
+        {
+            bool hasEnded = _log.Producers.LastMarker(producerId) is { } last && last.Epoch == producerEpoch && last.Number >= number;
+            if (!hasEnded && _log.Transactions.StaleFrom is null && BeginVerification(producerId, producerEpoch) is { } guard)
+            {
+                (_announced ??= [])[producerId] = (id, guard);
+            }
+        }
+    }
+
+    /// <summary>The guard of an announced transaction; null if the coordinator must be asked.</summary>
+    public VerificationGuard? TakeAnnounced(string id, long producerId, short producerEpoch)
+    {
+        lock (_log.Gate)
+        {
+            return _announced?.Remove(producerId, out (string Id, VerificationGuard Guard) announced) == true && announced.Id == id
+                && announced.Guard.ProducerEpoch == producerEpoch && announced.Guard.LeaderEpoch == State?.LeaderEpoch
+                ? announced.Guard
+                : null;
+        }
+    }
+
     /// <summary>Ends a transaction on all in-sync replicas. A late or repeated marker succeeds without being written.</summary>
     public void AppendMarker(TransactionMarker marker, TimeSpan expires, Acknowledgement result)
     {
@@ -55,6 +83,7 @@ internal sealed partial class Replica
             LoggedMarker? last = _log.Producers.LastMarker(marker.ProducerId);
             if (!isObsolete)
             {
+                _announced?.Remove(marker.ProducerId);
                 AppendAtEnd(batch, acks: -1, expires, result);
             }
             else if (last?.Epoch >= marker.ProducerEpoch && last.Value.Offset < HighWatermark)

@@ -294,7 +294,7 @@ internal sealed partial class Replica
 
     private void StopRole(short error)
     {
-        (_leader, _follower, _isMatched, _proposed, Refusal) = (null, null, false, null, null);
+        (_leader, _follower, _isMatched, _proposed, _announced, Refusal) = (null, null, false, null, null, null);
         _followers.Clear();
         _followerStarts.Clear();
         foreach (Queue<Waiting> queue in (Queue<Waiting>[])[_waitingForAll, _waitingForDisk, _waitingForDeletion])

@@ -108,17 +108,27 @@ internal sealed class ProduceCalls(LocalBroker broker)
         {
             part.Complete(KafkaError.LeaderNotAvailable, "an earlier batch of this producer was refused, and must be sent first");
         }
-        else if (batch.IsTransactional && replica.BeginVerification(batch.ProducerId, batch.ProducerEpoch) is { } guard)
-        {
-            (call.Verification ??= new(broker, call.Request.TransactionalId!, expires)).Add(replica, records, guard, part);
-        }
         else
         {
-            replica.Append(records, call.Request.Acks, expires, part, mayBeDeposed: broker.Managers.MayBeFenced);
-            if (part.Error == 0)
-            {
-                broker.Traffic.Of(topic.Id).Produced(records.Span);
-            }
+            AppendOrVerify(call, replica, records, batch, expires, part);
+        }
+    }
+
+    private void AppendOrVerify(
+        ProduceCall call, Replica replica, Memory<byte> records, in RecordBatch batch, TimeSpan expires, ProducePart part)
+    {
+        string id = call.Request.TransactionalId!;
+        VerificationGuard? announced = batch.IsTransactional ? replica.TakeAnnounced(id, batch.ProducerId, batch.ProducerEpoch) : null;
+        if (batch.IsTransactional && announced is null && replica.BeginVerification(batch.ProducerId, batch.ProducerEpoch) is { } guard)
+        {
+            (call.Verification ??= new(broker, id, expires)).Add(replica, records, guard, part);
+            return;
+        }
+
+        replica.Append(records, call.Request.Acks, expires, part, mayBeDeposed: broker.Managers.MayBeFenced, announced);
+        if (part.Error == 0)
+        {
+            broker.Traffic.Of(replica.Id.Topic).Produced(records.Span);
         }
     }
 

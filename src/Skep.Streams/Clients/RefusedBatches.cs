@@ -3,8 +3,8 @@ using Skep.Kafka;
 namespace Skep.Streams.Clients;
 
 /// <summary>
-/// The batches of idempotent producers that one connection has lately refused with a retriable error. A partition accepts any sequence
-/// number from a producer that it does not know, so the next batch in flight would overtake such a batch, whose retry then fails for good.
+/// The batches of idempotent producers that one connection has recently refused with a retriable error. A partition accepts any sequence
+/// number from a producer that it does not know, so the next batch in flight would overtake such a batch, which is then never stored.
 /// </summary>
 internal sealed class RefusedBatches
 {

@@ -120,6 +120,8 @@ internal sealed class BrokerSession : IDisposable
         }
     }
 
+    public void Announce(AnnouncedTransaction transaction) => Send(new ManagersMessage { Announced = transaction });
+
     /// <summary>Has the broker write markers, and returns the partitions that have committed theirs in time.</summary>
     public async Task<IReadOnlyList<PartitionKey>> WriteMarkersAsync(WriteMarkers request)
     {

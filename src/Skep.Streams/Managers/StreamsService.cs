@@ -74,7 +74,8 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         var guard = new AccessGuard(() => _machine.Current.Access, time, _logger);
         _topics = new TopicCalls(() => _machine.Current, ProposeAndSpreadAsync, Groups, guard);
         _groupCalls = new GroupCalls(Groups, () => _machine.Current, guard);
-        Transactions = new TransactionCoordinator(_groupTable, () => Metadata, TakeProducerIdAsync, WriteMarkersAsync, time, _logger);
+        Transactions = new TransactionCoordinator(
+            _groupTable, () => Metadata, TakeProducerIdAsync, broker => _latestSessions.GetValueOrDefault(broker), time, _logger);
         _transactionCalls = new TransactionCalls(Transactions, Groups, () => _machine.Current, guard);
         _access = new AccessCalls(() => _machine.Current, ProposeAndSpreadAsync, guard);
         Mover = new PartitionMover(
@@ -267,9 +268,6 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     }
 
     private async Task<long> TakeProducerIdAsync() => (await ProposeAsync(new StreamsCommand { TakeProducerIds = 1 }, default)).Number;
-
-    private async Task<IReadOnlyList<PartitionKey>> WriteMarkersAsync(int broker, WriteMarkers request) =>
-        _latestSessions.TryGetValue(broker, out BrokerSession? session) ? await session.WriteMarkersAsync(request) : [];
 
     private void Tick()
     {

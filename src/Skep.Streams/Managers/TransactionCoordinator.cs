@@ -13,8 +13,10 @@ namespace Skep.Streams.Managers;
 /// the only state here is which markers are written, and a new leader sends those again.
 /// </summary>
 /// <param name="takeProducerId">Reserves an unused producer id.</param>
+/// <param name="sessionOf">The session of a broker; null if it has none.</param>
 internal sealed partial class TransactionCoordinator(
-    GroupTable state, Func<StreamsMetadata> metadata, Func<Task<long>> takeProducerId, MarkerSender send, TimeProvider time, ILogger logger)
+    GroupTable state, Func<StreamsMetadata> metadata, Func<Task<long>> takeProducerId, Func<int, BrokerSession?> sessionOf,
+    TimeProvider time, ILogger logger)
 {
     // After this, a request that waits for the previous transaction's markers gets CONCURRENT_TRANSACTIONS.
     private static readonly TimeSpan MarkerWait = TimeSpan.FromSeconds(3);
@@ -60,7 +62,13 @@ internal sealed partial class TransactionCoordinator(
     public async Task<short> AddAsync(TransactionCommand command)
     {
         (TransactionTable after, short error) = await ProposeAsync(command);
-        return error != 0 ? error : await WaitForMarkersAsync(after.Find(command.Id));
+        error = error == 0 ? await WaitForMarkersAsync(after.Find(command.Id)) : error;
+        if (error == 0)
+        {
+            Announce(after.Find(command.Id)!, command.Add.Partitions);
+        }
+
+        return error;
     }
 
     /// <summary>Adds offsets. The command has its place in the log when this returns its task.</summary>
@@ -112,6 +120,20 @@ internal sealed partial class TransactionCoordinator(
 
     private ulong? Term() => _isStopped ? null : _log?.Term();
 
+    // It saves the leaders the verification of the first batch. One that gets the batch earlier, or no announcement, asks instead.
+    private void Announce(TransactionalProducer entry, IEnumerable<PartitionKey> partitions)
+    {
+        StreamsMetadata now = metadata();
+        foreach (IGrouping<int, PartitionKey> led in partitions.GroupBy(p => MarkerDelivery.LeaderOf(now, p)))
+        {
+            sessionOf(led.Key)?.Announce(
+                new AnnouncedTransaction { Id = entry.Id, Number = entry.Open.Number, Producer = entry.Producer, Partitions = { led } });
+        }
+    }
+
+    private async Task<IReadOnlyList<PartitionKey>> WriteMarkersAsync(int broker, WriteMarkers request) =>
+        sessionOf(broker) is { } session ? await session.WriteMarkersAsync(request) : [];
+
     private async Task<short> WaitForMarkersAsync(TransactionalProducer? entry)
     {
         if (Deliver(entry) is not { IsDone: false } delivery)
@@ -141,7 +163,7 @@ internal sealed partial class TransactionCoordinator(
                     LogFailed(logger, failure);
                 }
 
-                _deliveries[(entry.Id, decided.Number)] = delivery = new MarkerDelivery(decided, metadata, send, Term, time);
+                _deliveries[(entry.Id, decided.Number)] = delivery = new MarkerDelivery(decided, metadata, WriteMarkersAsync, Term, time);
             }
 
             return delivery;

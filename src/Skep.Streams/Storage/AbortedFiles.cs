@@ -13,7 +13,8 @@ internal sealed class AbortedFiles(LogContext context, int perFile)
 {
     private const string Extension = ".aborted";
 
-    private readonly HashSet<string> _existing = [.. context.Disk.List().Where(static n => n.EndsWith(Extension, StringComparison.Ordinal))];
+    private readonly HashSet<string> _existing =
+        [.. context.Disk.List().Where(static n => n.EndsWith(Extension, StringComparison.Ordinal))];
 
     public static string NameOf(PartitionId partition, AbortedFile file) =>
         string.Create(CultureInfo.InvariantCulture, $"{partition}.{file.LastMarker:d20}-{file.Checksum:x8}{Extension}");

@@ -38,7 +38,7 @@ internal sealed class MarkerDelivery
     /// <summary>Whether the log has a warning about the delay.</summary>
     public bool IsReported { get; set; }
 
-    private static int LeaderOf(StreamsMetadata metadata, PartitionKey key) =>
+    public static int LeaderOf(StreamsMetadata metadata, PartitionKey key) =>
         metadata.Find(Wire.Id(key.Topic))?.Partitions.ElementAtOrDefault(key.Index)?.Leader ?? PartitionState.NoLeader;
 
     private async Task RunAsync(Func<StreamsMetadata> metadata, MarkerSender send, Func<ulong?> term, TimeProvider time)

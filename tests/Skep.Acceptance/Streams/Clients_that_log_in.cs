@@ -150,7 +150,8 @@ public sealed class Clients_that_log_in(BrokerWithUsers broker) : IClassFixture<
 
         KafkaException refused = Assert.ThrowsAny<KafkaException>(() => TransactionalProducers.Start(With("other-1")));
         Assert.Equal(ErrorCode.TransactionalIdAuthorizationFailed, refused.Error.Code);
-        await Wait.Until("the record is read", async () => (await broker.StreamsAsync("admin", null, "consume", "invoices")).Ok == "paid\n");
+        await Wait.Until(
+            "the record is read", async () => (await broker.StreamsAsync("admin", null, "consume", "invoices")).Ok == "paid\n");
     }
 
     private Task<string> AsAsync(string client, string mechanism, string user, string what, string password = BrokerWithUsers.Password)

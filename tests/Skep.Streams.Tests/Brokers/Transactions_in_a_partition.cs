@@ -41,6 +41,39 @@ public sealed class Transactions_in_a_partition
     }
 
     [Fact]
+    public void Need_no_verification_after_their_announcement()
+    {
+        Leader.Announce("a", number: 1, Producer, 0);
+
+        Assert.Equal(0, Send(0, Leader.TakeAnnounced("a", Producer, 0)).Error);
+    }
+
+    [Theory]
+    [InlineData("b", 0)]
+    [InlineData("a", 1)]
+    public void Are_announced_for_one_id_and_one_epoch(string id, short epoch)
+    {
+        Leader.Announce("a", number: 1, Producer, 0);
+
+        Assert.Null(Leader.TakeAnnounced(id, Producer, epoch));
+    }
+
+    [Fact]
+    public void Are_not_reopened_by_an_announcement_before_or_after_their_marker()
+    {
+        Leader.Announce("a", number: 1, Producer, 0);
+        End(1, isCommit: false);
+        Assert.Null(Leader.TakeAnnounced("a", Producer, 0));
+
+        Leader.Announce("a", number: 1, Producer, 0);
+        Assert.Null(Leader.TakeAnnounced("a", Producer, 0));
+
+        End(2, isCommit: false, epoch: 1);
+        Leader.Announce("a", number: 3, Producer, 0);
+        Assert.Null(Leader.TakeAnnounced("a", Producer, 0));
+    }
+
+    [Fact]
     public void Are_not_ended_by_the_marker_of_an_earlier_one()
     {
         End(1, isCommit: true);

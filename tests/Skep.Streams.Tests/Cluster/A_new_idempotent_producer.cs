@@ -27,7 +27,12 @@ public sealed class A_new_idempotent_producer
         short Send(int sequence)
         {
             var partition = new ProducePartition { Records = Batches.Numbered(7, 0, sequence, $"{sequence}") };
-            var request = new ProduceRequest { Acks = -1, TimeoutMs = 3_000, Topics = [new() { Name = "topic1", Partitions = [partition] }] };
+            var request = new ProduceRequest
+            {
+                Acks = -1,
+                TimeoutMs = 3_000,
+                Topics = [new() { Name = "topic1", Partitions = [partition] }],
+            };
             return producer.Do(p => p.Coordinator.SendAsync<ProduceResponse>(3, request))!.Responses[0].Partitions[0].ErrorCode;
         }
 

@@ -54,6 +54,16 @@ public sealed class A_transaction
     });
 
     [Fact]
+    public void Writes_to_an_added_partition_without_waiting_for_the_coordinator() => WithOpen((cluster, producer) =>
+    {
+        Succeed(producer, static p => p.EndAsync(commit: true), static p => p.AddPartitionsAsync());
+        cluster.Scheduler.Run(0.2);
+        Array.ForEach([.. cluster.Managers.Processes], static p => p.Freeze());
+
+        Succeed(producer, static p => p.ProduceAsync(0, "second"));
+    });
+
+    [Fact]
     public void Withholds_its_offsets_until_it_commits() => WithOpen((_, producer) =>
     {
         Assert.Equal(KafkaError.UnstableOffsetCommit, producer.Do(static p => p.FetchOffsetAsync(waits: false)).ErrorCode);

@@ -105,7 +105,9 @@ internal sealed class SimulatedMirror
     {
         bool IsIn(IEnumerable<StreamsFinding> findings) => findings.Any(f => f.Kind == kind && f.Text.Contains(phrase));
         Cluster.Until(
-            $"streams why names {kind}", () => IsIn(Cluster.Managers.Leader.Service.Findings().OfTopic(Metadata.Find(topic)!)), seconds: 30);
+            $"streams why names {kind}",
+            () => IsIn(Cluster.Managers.Leader.Service.Findings().OfTopic(Metadata.Find(topic)!)),
+            seconds: 30);
         Assert.True(IsIn(Cluster.Managers.Leader.Service.Findings().OfCluster().Findings));
         Cluster.Until($"a metric counts {kind}", () => MirrorProblem.Kinds.Contains(kind)
             ? MirrorMetrics.Problems(Manager.Sync).Any(m => m.Value == 1 && kind.Equals(m.Tags[1].Value))

@@ -13,7 +13,7 @@ namespace Skep.Store;
 /// what it wrote is made durable by the proposer before any reader sees it. Without a proposer changes are applied immediately, which is
 /// what tests and in-memory measurements want.
 /// </summary>
-public sealed class ClusterStore : IDisposable
+public sealed partial class ClusterStore : IDisposable
 {
     /// <summary>The most changes a transaction may have (SwarmKit's MaxChangesPerTransaction).</summary>
     public const int MaxChanges = 200;
@@ -21,7 +21,6 @@ public sealed class ClusterStore : IDisposable
     /// <summary>The most bytes a transaction may take in the log (SwarmKit's MaxTransactionBytes).</summary>
     public const int MaxTransactionBytes = 1536 * 1024;
 
-    private const int BatchBytes = 1024 * 1024;
     private const int KeptCommits = 2_000;
     private const long KeptBytes = 64 * 1024 * 1024;
 
@@ -29,14 +28,11 @@ public sealed class ClusterStore : IDisposable
     private readonly TimeProvider _time;
     private readonly StoreTables _tables = new();
     private readonly CommitHub _hub = new(KeptCommits, KeptBytes);
-    private readonly SemaphoreSlim _writer = new(1, 1);
-    // Transactions are built under this lock, and may also read the committed state.
+
+    // Transactions are built under the read lock. Reads may be nested.
     private readonly ReaderWriterLockSlim _gate = new(LockRecursionPolicy.SupportsRecursion);
     private ulong _version;
     private volatile MembershipIndex _membership = new();
-
-    // The transaction of this process's own that is being proposed: its objects are applied as they are, without decoding.
-    private Proposing? _proposing;
 
     /// <summary>An empty store.</summary>
     public ClusterStore(TimeProvider time, IProposer? proposer = null)
@@ -69,60 +65,7 @@ public sealed class ClusterStore : IDisposable
     }
 
     /// <summary>A transaction that is never committed. Use it only inside <see cref="Read"/>.</summary>
-    public WriteTransaction BeginDryRun() => Begin();
-
-    /// <summary>Runs one transaction. It is durable and visible when this returns.</summary>
-    /// <returns>The version of the store with it.</returns>
-    /// <exception cref="StoreException">It was refused; nothing of it was applied.</exception>
-    public async Task<ulong> UpdateAsync(Action<WriteTransaction> change, CancellationToken ct = default)
-    {
-        await _writer.WaitAsync(ct);
-        try
-        {
-            ulong term = _proposer is null ? 0 : await _proposer.BeginAsync();
-            WriteTransaction tx = Begin();
-            Make(() => change(tx));
-            return await CommitAsync(tx, term);
-        }
-        finally
-        {
-            _writer.Release();
-        }
-    }
-
-    /// <summary>
-    /// Runs a change for each item, in as few transactions as their bounds allow. An exception from a change loses only what
-    /// was not committed yet.
-    /// </summary>
-    /// <exception cref="StoreException">A transaction was refused.</exception>
-    public async Task BatchAsync<TItem>(IEnumerable<TItem> items, Action<WriteTransaction, TItem> change, CancellationToken ct = default)
-    {
-        using IEnumerator<TItem> rest = items.GetEnumerator();
-        bool more = rest.MoveNext();
-        while (more)
-        {
-            await _writer.WaitAsync(ct);
-            try
-            {
-                ulong term = _proposer is null ? 0 : await _proposer.BeginAsync();
-                WriteTransaction tx = Begin();
-                Make(() =>
-                {
-                    // An item may make several changes, so a margin is left.
-                    while (more && tx.ChangeCount < MaxChanges - 8 && tx.SizeBytes < BatchBytes)
-                    {
-                        change(tx, rest.Current);
-                        more = rest.MoveNext();
-                    }
-                });
-                await CommitAsync(tx, term);
-            }
-            finally
-            {
-                _writer.Release();
-            }
-        }
-    }
+    public WriteTransaction BeginDryRun() => new(_tables, _tables, _time.GetUtcNow());
 
     /// <summary>Every commit from now on.</summary>
     /// <param name="capacity">How many commits the reader may be behind.</param>
@@ -186,10 +129,9 @@ public sealed class ClusterStore : IDisposable
         // The writer's own transaction is already available as objects, and is recognized by its bytes. Only others are decoded: after a
         // restart, from the leader, or one that was committed after its writer gave up.
         IReadOnlyList<StoreAction>? actions = null;
-        if (Volatile.Read(ref _proposing) is { } own && transaction.SequenceEqual(own.Bytes.Span)
-            && ReferenceEquals(Interlocked.CompareExchange(ref _proposing, null, own), own))
+        if (_proposed is { Count: > 0 } own && transaction.SequenceEqual(own.Peek().Entry))
         {
-            actions = own.Actions;
+            actions = own.Dequeue().Changes.Actions;
         }
         bool isDecoded = actions is null;
         if (actions is null)
@@ -266,60 +208,7 @@ public sealed class ClusterStore : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        _writer.Dispose();
-        _gate.Dispose();
-    }
-
-    private WriteTransaction Begin() => new(_tables, _time.GetUtcNow());
-
-    // Where this member has just lost the lead, the next leader's entries are applied while a transaction is still made.
-    private void Make(Action change)
-    {
-        _gate.EnterReadLock();
-        try
-        {
-            change();
-        }
-        finally
-        {
-            _gate.ExitReadLock();
-        }
-    }
-
-    private async Task<ulong> CommitAsync(WriteTransaction tx, ulong term)
-    {
-        if (tx.ChangeCount == 0)
-        {
-            return Version;
-        }
-        if (tx.ChangeCount > MaxChanges || tx.SizeBytes > MaxTransactionBytes)
-        {
-            throw new StoreException(
-                StoreErrorKind.TooLarge,
-                $"a transaction of {tx.ChangeCount} changes and {tx.SizeBytes} bytes is over the limit of {MaxChanges} changes and "
-                + $"{MaxTransactionBytes} bytes; split it");
-        }
-        if (_proposer is null)
-        {
-            Apply(Version + 1, tx.Actions, tx.SizeBytes, isDecoded: false);
-            return Version;
-        }
-        var request = new InternalRaftRequest { Action = { tx.Actions } };
-        try
-        {
-            // Not from a pool: the log keeps it for members that are behind.
-            byte[] bytes = request.ToByteArray();
-            Volatile.Write(ref _proposing, new Proposing(tx.Actions, bytes));
-            // What was proposed cannot be taken back, so the caller's token ends here.
-            return await _proposer.ProposeAsync(bytes, term, CancellationToken.None);
-        }
-        finally
-        {
-            Volatile.Write(ref _proposing, null);
-        }
-    }
+    public void Dispose() => _gate.Dispose();
 
     private void Apply(ulong index, IReadOnlyList<StoreAction> actions, long sizeBytes, bool isDecoded)
     {
@@ -357,6 +246,4 @@ public sealed class ClusterStore : IDisposable
         IStoreObject? old = table.Put(o);
         return new(old is null ? StoreChangeKind.Create : StoreChangeKind.Update, o, old);
     }
-
-    private sealed record Proposing(IReadOnlyList<StoreAction> Actions, ReadOnlyMemory<byte> Bytes);
 }

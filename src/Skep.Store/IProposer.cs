@@ -11,13 +11,12 @@ public interface IProposer
     ValueTask<ulong> BeginAsync();
 
     /// <summary>
-    /// Commits an encoded transaction and, before it completes, has it applied to the store through
-    /// <see cref="ClusterStore.Apply"/>.
+    /// Commits encoded transactions as consecutive entries and, before it completes, has them applied to the store through
+    /// <see cref="ClusterStore.Apply"/>. None is ever committed without those before it.
     /// </summary>
-    /// <param name="transaction">Never changed again: the log keeps it for members that are behind.</param>
-    /// <param name="term">What <see cref="BeginAsync"/> gave before the transaction was made.</param>
-    /// <param name="ct">Cancels the wait.</param>
-    /// <returns>The index of the transaction in the log.</returns>
-    /// <exception cref="StoreException">The transaction was not committed, or nobody knows whether it was.</exception>
-    Task<ulong> ProposeAsync(ReadOnlyMemory<byte> transaction, ulong term, CancellationToken ct);
+    /// <param name="transactions">Never changed again: the log keeps them for members that are behind.</param>
+    /// <param name="term">What <see cref="BeginAsync"/> gave before the transactions were made.</param>
+    /// <returns>The index of the last transaction in the log.</returns>
+    /// <exception cref="StoreException">The transactions were not committed, or nobody knows how many were.</exception>
+    Task<ulong> ProposeAsync(byte[][] transactions, ulong term);
 }

@@ -43,9 +43,9 @@ public sealed class A_full_disk : IProposer, IDisposable
 
     ValueTask<ulong> IProposer.BeginAsync() => _isFull ? throw new StoreException(StoreErrorKind.Full, "the disk is full") : new(1UL);
 
-    Task<ulong> IProposer.ProposeAsync(ReadOnlyMemory<byte> transaction, ulong term, CancellationToken ct)
+    Task<ulong> IProposer.ProposeAsync(byte[][] transactions, ulong term)
     {
-        _store.Apply(++_index, transaction.Span);
+        Array.ForEach(transactions, entry => _store.Apply(++_index, entry));
         return Task.FromResult(_index);
     }
 }

@@ -30,15 +30,15 @@ public sealed class ProposingTests
 
         public ValueTask<ulong> BeginAsync() => new(1UL);
 
-        public Task<ulong> ProposeAsync(ReadOnlyMemory<byte> transaction, ulong term, CancellationToken ct)
+        public Task<ulong> ProposeAsync(byte[][] transactions, ulong term)
         {
             if (_late is null)
             {
-                _late = transaction.ToArray();
+                _late = transactions.Single();
                 throw new StoreException(StoreErrorKind.Stopped, "nobody knows what became of it");
             }
             Store.Apply(1, _late);
-            Store.Apply(2, transaction.Span);
+            Store.Apply(2, transactions.Single());
             return Task.FromResult(2UL);
         }
     }

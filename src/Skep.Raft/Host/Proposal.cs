@@ -15,6 +15,9 @@ internal sealed class Proposal(
 {
     public ReadOnlyMemory<byte> Command => command;
 
+    /// <summary>Commands that enter the log directly before it.</summary>
+    public byte[][] Preceding { get; init; } = [];
+
     public ulong InTerm => inTerm;
 
     public bool IsAwaitedBriefly => isAwaitedBriefly;

@@ -76,6 +76,11 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
             _commands.Clear();
             foreach (Proposal proposal in _batch)
             {
+                foreach (byte[] preceding in proposal.Preceding)
+                {
+                    _commands.Add(preceding);
+                }
+
                 _commands.Add(proposal.Command);
             }
 
@@ -84,10 +89,12 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
             switch (result.Status)
             {
                 case ProposalStatus.Accepted:
-                    for (int i = 0; i < _batch.Count; i++)
+                    ulong index = result.FirstIndex - 1;
+                    foreach (Proposal proposal in _batch)
                     {
-                        _inLog.Enqueue((result.FirstIndex + (ulong)i, _batch[i]));
-                        Array.ForEach(_batch[i].Members, core.NotifyOfCommitAtOnce);
+                        index += (ulong)proposal.Preceding.Length + 1;
+                        _inLog.Enqueue((index, proposal));
+                        Array.ForEach(proposal.Members, core.NotifyOfCommitAtOnce);
                     }
 
                     _batch.Clear();
@@ -148,6 +155,10 @@ internal sealed class ProposalQueue(RaftCore core, int maxQueued, Func<NotLeader
         {
             _batch.Add(proposal);
             size += proposal.Command.Length;
+            foreach (byte[] preceding in proposal.Preceding)
+            {
+                size += preceding.Length;
+            }
         }
     }
 

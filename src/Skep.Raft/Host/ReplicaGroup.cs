@@ -182,6 +182,25 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
     }
 
     /// <summary>
+    /// Proposes commands that depend on each other. They get consecutive indexes or are all rejected. After a
+    /// <see cref="ProposalLostException"/>, any prefix of them may be committed.
+    /// </summary>
+    /// <param name="commands">At least one. They are not copied, and must never change.</param>
+    /// <param name="inTerm">The term; 0 for any.</param>
+    /// <returns>The index of the last command.</returns>
+    public Task<ulong> ProposeAllAsync(byte[][] commands, ulong inTerm)
+    {
+        if (commands.Select(static c => Refusal(c)).FirstOrDefault(static r => r is not null) is { } refusal)
+        {
+            return Task.FromException<ulong>(refusal);
+        }
+
+        Task<ulong> queued = Queue(new Proposal(commands[^1], inTerm) { Preceding = commands[..^1] }, CancellationToken.None);
+        _work.Request();
+        return queued;
+    }
+
+    /// <summary>
     /// As <see cref="ProposeAsync(ReadOnlyMemory{byte}, CancellationToken)"/>, for callers that have several commands at a time, or a
     /// thread to spare: the command waits until <see cref="ProposeQueued"/>, or until the group has its next turn for another reason.
     /// </summary>

@@ -34,11 +34,11 @@ internal sealed class RaftProposer : IProposer
         return status.IsReady ? status.Term : throw new StoreException(StoreErrorKind.NotLeader, "this manager is not the leader");
     }
 
-    public async Task<ulong> ProposeAsync(ReadOnlyMemory<byte> transaction, ulong term, CancellationToken ct)
+    public async Task<ulong> ProposeAsync(byte[][] transactions, ulong term)
     {
         try
         {
-            Task<ulong> proposed = Group!.ProposeAsync(transaction, term, ct);
+            Task<ulong> proposed = Group!.ProposeAllAsync(transactions, term);
             Task<LogFullException> full = Group.UntilFull;
             if (!full.IsCompleted && await Task.WhenAny(proposed, full) == full && !proposed.IsCompleted)
             {

@@ -7,21 +7,22 @@ using Skep.Store.Transactions;
 namespace Skep.Store;
 
 /// <summary>
-/// Changes that will be committed together, over the committed state: reads see the writes made so far. It is handed to the
+/// Changes that will be committed together, over those of earlier transactions: reads see the writes made so far. It is handed to the
 /// delegate of <see cref="ClusterStore.UpdateAsync"/> and is of no use after it.
 /// </summary>
 public sealed class WriteTransaction : IStoreView
 {
     private static readonly int Kinds = System.Enum.GetValues<TableKind>().Length;
 
-    private readonly StoreTables _committed;
+    private readonly StoreTables _tables;
+    private readonly IStoreView _before;
     private readonly Timestamp _now;
     private readonly Dictionary<string, IStoreObject?>?[] _overlay = new Dictionary<string, IStoreObject?>?[Kinds];
     private readonly List<StoreAction> _actions = [];
 
-    internal WriteTransaction(StoreTables committed, DateTimeOffset now)
+    internal WriteTransaction(StoreTables tables, IStoreView before, DateTimeOffset now)
     {
-        _committed = committed;
+        (_tables, _before) = (tables, before);
         _now = Timestamp.FromDateTimeOffset(now);
     }
 
@@ -86,7 +87,7 @@ public sealed class WriteTransaction : IStoreView
 
     public T? Get<T>(string id)
         where T : class, IStoreObject =>
-        _overlay[(int)StoreTables.KindOf<T>()] is { } mine && mine.TryGetValue(id, out IStoreObject? o) ? (T?)o : _committed.Get<T>(id);
+        _overlay[(int)StoreTables.KindOf<T>()] is { } mine && mine.TryGetValue(id, out IStoreObject? o) ? (T?)o : _before.Get<T>(id);
 
     public T? ByName<T>(string name)
         where T : class, IStoreObject
@@ -96,40 +97,54 @@ public sealed class WriteTransaction : IStoreView
         {
             foreach (IStoreObject? o in mine.Values)
             {
-                if (o is not null && string.Equals(_committed[kind].NameOf(o), name, StringComparison.OrdinalIgnoreCase))
+                if (o is not null && string.Equals(_tables[kind].NameOf(o), name, StringComparison.OrdinalIgnoreCase))
                 {
                     return (T)o;
                 }
             }
-            return _committed.ByName<T>(name) is { } found && !mine.ContainsKey(found.Id) ? found : null;
+            return _before.ByName<T>(name) is { } found && !mine.ContainsKey(found.Id) ? found : null;
         }
-        return _committed.ByName<T>(name);
+        return _before.ByName<T>(name);
     }
 
     public IEnumerable<T> List<T>()
-        where T : class, IStoreObject => Over(_committed.List<T>(), static _ => true);
+        where T : class, IStoreObject => Over(_before.List<T>(), static _ => true);
 
     public int Count<T>()
         where T : class, IStoreObject
     {
-        int count = _committed.Count<T>();
+        int count = _before.Count<T>();
         foreach ((string id, IStoreObject? o) in _overlay[(int)StoreTables.KindOf<T>()] ?? [])
         {
-            count += (o is null ? 0 : 1) - (_committed.Get<T>(id) is null ? 0 : 1);
+            count += (o is null ? 0 : 1) - (_before.Get<T>(id) is null ? 0 : 1);
         }
         return count;
     }
 
-    public IEnumerable<Resource> ResourcesOfKind(string kind) => Over(_committed.ResourcesOfKind(kind), r => r.Kind == kind);
+    public IEnumerable<Resource> ResourcesOfKind(string kind) => Over(_before.ResourcesOfKind(kind), r => r.Kind == kind);
 
     public IEnumerable<SwarmTask> TasksByService(string serviceId) =>
-        Over(_committed.TasksByService(serviceId), t => t.ServiceId == serviceId);
+        Over(_before.TasksByService(serviceId), t => t.ServiceId == serviceId);
 
     public IEnumerable<SwarmTask> TasksByNode(string nodeId) =>
-        Over(_committed.TasksByNode(nodeId), t => t.NodeId == nodeId);
+        Over(_before.TasksByNode(nodeId), t => t.NodeId == nodeId);
 
     public IEnumerable<SwarmTask> TasksBySlot(string serviceId, ulong slot) =>
-        Over(_committed.TasksBySlot(serviceId, slot), t => t.ServiceId == serviceId && t.Slot == slot);
+        Over(_before.TasksBySlot(serviceId, slot), t => t.ServiceId == serviceId && t.Slot == slot);
+
+    /// <summary>Adds the changes of a transaction that was made over this one, and gives its objects a version.</summary>
+    internal void Include(WriteTransaction later, ulong version)
+    {
+        foreach (StoreAction action in later._actions)
+        {
+            (TableKind kind, IStoreObject target) = StoreActions.Decode(action);
+            IStoreObject? stored = action.Action == StoreActionKind.StoreActionRemove ? null : target;
+            stored?.Meta.Version.Index = version;
+            (_overlay[(int)kind] ??= new(StringComparer.Ordinal))[target.Id] = stored;
+        }
+        _actions.AddRange(later._actions);
+        SizeBytes += later.SizeBytes;
+    }
 
     private static string Word<T>() => typeof(T).Name.ToLowerInvariant();
 
@@ -164,7 +179,7 @@ public sealed class WriteTransaction : IStoreView
     private void CheckName<T>(T o)
         where T : class, IStoreObject
     {
-        string? name = _committed[StoreTables.KindOf<T>()].NameOf(o);
+        string? name = _tables[StoreTables.KindOf<T>()].NameOf(o);
         if (name is not null && ByName<T>(name) is { } holder && holder.Id != o.Id)
         {
             throw new StoreException(StoreErrorKind.NameConflict, "name conflicts with an existing object");

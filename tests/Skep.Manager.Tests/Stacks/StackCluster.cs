@@ -145,14 +145,14 @@ internal sealed class StackCluster : IProposer, ILogger
 
     ValueTask<ulong> IProposer.BeginAsync() => new(1);
 
-    Task<ulong> IProposer.ProposeAsync(ReadOnlyMemory<byte> transaction, ulong term, CancellationToken ct)
+    Task<ulong> IProposer.ProposeAsync(byte[][] transactions, ulong term)
     {
         OnWrite?.Invoke();
         if (_writesLeft-- <= 0)
         {
             throw new StoreException(StoreErrorKind.NotLeader, "not the leader");
         }
-        Store.Apply(Store.Version + 1, transaction.Span);
+        Array.ForEach(transactions, entry => Store.Apply(Store.Version + 1, entry));
         return Task.FromResult(Store.Version);
     }
 

@@ -74,10 +74,10 @@ public class SimulatedLeader : IProposer, ILogger, IAsyncDisposable
 
     ValueTask<ulong> IProposer.BeginAsync() => new(1);
 
-    Task<ulong> IProposer.ProposeAsync(ReadOnlyMemory<byte> transaction, ulong term, CancellationToken ct)
+    Task<ulong> IProposer.ProposeAsync(byte[][] transactions, ulong term)
     {
         Step();
-        Store.Apply(Store.Version + 1, transaction.Span);
+        Array.ForEach(transactions, entry => Store.Apply(Store.Version + 1, entry));
         Step();
         return Task.FromResult(Store.Version);
     }

@@ -88,7 +88,7 @@ static async Task<(double Seconds, double CpuSeconds)> WholeLoopAsync(Workload w
     using var store = new ClusterStore(TimeProvider.System);
     await store.BatchAsync(w.Nodes(), (tx, node) => tx.Create(node));
     await store.BatchAsync(w.Tasks(), (tx, task) => tx.Create(task));
-    await using var scheduler = new Scheduler(store, new(), TimeProvider.System, NullLogger<Scheduler>.Instance);
+    await using var scheduler = new Scheduler(store, new(), TimeProvider.System, NullLogger<Scheduler>.Instance, maxInFlight: w.TaskCount);
     using StoreSubscription watch = store.Subscribe();
     GC.Collect();
     using var self = Process.GetCurrentProcess();

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Loops;
@@ -19,7 +20,23 @@ internal static class OrchestrationLoops
 
 /// <summary>Runs the <see cref="Orchestrator"/>.</summary>
 internal sealed class OrchestratorLoop(ClusterStore store, WaitingTasks waiting, TimeProvider time, ILogger logger)
-    : StoreWorkerLoop(store, new Orchestrator(store, time, Ids.New, waiting), time, logger);
+    : StoreWorkerLoop(store, new Orchestrator(store, time, Ids.New, waiting), time, logger)
+{
+    protected override async Task RunAsync(CancellationToken ct)
+    {
+        using var meter = new Meter("Skep");
+        meter.CreateObservableGauge(
+            "skep.orchestrator.queued_tasks", () => waiting.Queue.Tasks, description: "Tasks that wait to be created during a burst");
+        try
+        {
+            await base.RunAsync(ct);
+        }
+        finally
+        {
+            waiting.Queue.Clear();
+        }
+    }
+}
 
 /// <summary>Runs the <see cref="TaskReaper"/>.</summary>
 internal sealed class TaskReaperLoop(ClusterStore store, TimeProvider time, ILogger logger)

@@ -15,6 +15,9 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
     /// <summary>A service with more tasks than this has a cooldown between plans.</summary>
     public const int LargeService = 1_000;
 
+    /// <summary>With this many tasks in flight, further slots are queued.</summary>
+    public const int MaxInFlight = 2_000;
+
     private static readonly TimeSpan RestPerTask = TimeSpan.FromMicroseconds(20);
 
     private readonly Dictionary<string, ServiceMemory> _memories = new(StringComparer.Ordinal);
@@ -23,12 +26,14 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
     private readonly HashSet<string> _dirtyNodes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _globalServices = new(StringComparer.Ordinal);
     private readonly HashSet<string> _globalServicesOnNetworks = new(StringComparer.Ordinal);
+    private readonly TaskWindow _window = new(MaxInFlight, TaskState.New);
     private NetworkKinds _networks = new();
     private bool _areVolumesDirty;
     private DateTimeOffset _lastStep;
 
     public override DateTimeOffset? NextWake =>
         _dirtyServices.Count > 0 || _dirtyNodes.Count > 0 || _areVolumesDirty || time.GetUtcNow() < _lastStep ? DateTimeOffset.MinValue
+        : waiting.Queue.Tasks > 0 ? (_window.IsOpen ? DateTimeOffset.MinValue : _wakes.Values.Append(_window.NextSweep).Min())
         : _wakes.Count > 0 ? _wakes.Values.Min()
         : null;
 
@@ -42,6 +47,7 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         _globalServices.Clear();
         _globalServicesOnNetworks.Clear();
         _networks = new();
+        _window.Load(view, time.GetUtcNow());
         _dirtyServices.UnionWith(JobSchedules.Stored.Keys(view));
         foreach (Node node in view.List<Node>())
         {
@@ -67,9 +73,11 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
     public override void Observe(StoreCommit commit)
     {
         long kinds = _networks.Version;
+        DateTimeOffset now = time.GetUtcNow();
         foreach (StoreChange change in commit.Changes)
         {
             TrackNetworks(change);
+            _window.Note(change, now);
             if (change.Object is Service && _memories.TryGetValue(change.Object.Id, out ServiceMemory? memory))
             {
                 // Changes requested by a user skip the cooldown.
@@ -133,24 +141,54 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
                 .Where(static s => LocalVolumes.MountsAny(s.Spec?.Task) || LocalVolumes.MountsAny(s.PreviousSpec?.Task))
                 .Select(static s => s.Id).ToList()));
         }
-        if (_dirtyServices.Count == 0 && _dirtyNodes.Count == 0)
-        {
-            return;
-        }
         MarkServicesOfNodes();
+        TaskBudget budget = _window.BudgetAt(now);
+        if (_dirtyServices.Count > 0 || (waiting.Queue.Tasks > 0 && _window.IsOpen))
+        {
+            await store.BatchAsync(PlanRound(budget, now), Write, ct);
+        }
+    }
 
-        // One read for each service, because a read blocks writers.
+    private List<PlanStep> PlanRound(TaskBudget budget, DateTimeOffset now)
+    {
         var steps = new List<PlanStep>();
         Cluster? cluster = store.Read(static view => view.List<Cluster>().FirstOrDefault());
+
+        // One read for each service, because a read blocks writers.
+        void PlanService(string id) => Plan(store.Read(view => ServiceSnapshot.Of(id, view, cluster, _networks)), budget, now, steps);
+
+        // The queue goes first, so that a change of a service does not put it ahead of those that wait.
+        foreach (string id in waiting.Queue.Tasks > 0 && _window.IsOpen ? waiting.Queue.InOrder() : [])
+        {
+            if (budget.Allows(int.MaxValue) == 0)
+            {
+                break;
+            }
+            _dirtyServices.Remove(id);
+            PlanService(id);
+        }
         foreach (string id in _dirtyServices.Order(StringComparer.Ordinal))
         {
             if (!TryPostpone(id, now))
             {
-                Plan(store.Read(view => ServiceSnapshot.Of(id, view, cluster, _networks)), now, steps);
+                PlanService(id);
             }
         }
         _dirtyServices.Clear();
-        await store.BatchAsync(steps, (tx, step) => PlanWriter.Write(tx, step, time.GetUtcNow()), ct);
+        return steps;
+    }
+
+    private void Write(WriteTransaction tx, PlanStep step)
+    {
+        DateTimeOffset now = time.GetUtcNow();
+        PlanWriter.Write(tx, step, now);
+        foreach (SwarmTask task in (step as TaskStep)?.Create ?? [])
+        {
+            if (tx.Get<SwarmTask>(task.Id) is not null)
+            {
+                _window.Put(task, now);
+            }
+        }
     }
 
     private static bool IsHeldOrMoved(Resource? resource) => resource is not null && StoredVolumes.Kind.Read(resource) is (_, var volume)
@@ -218,17 +256,18 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         return true;
     }
 
-    private void Plan(ServiceSnapshot snapshot, DateTimeOffset now, List<PlanStep> steps)
+    private void Plan(ServiceSnapshot snapshot, TaskBudget budget, DateTimeOffset now, List<PlanStep> steps)
     {
         string id = snapshot.ServiceId;
         if (!_memories.TryGetValue(id, out ServiceMemory? memory))
         {
             _memories[id] = memory = new();
         }
-        ServicePlan plan = ServicePlanner.Plan(snapshot, memory, now, newId);
+        ServicePlan plan = ServicePlanner.Plan(snapshot, memory, budget, now, newId);
         memory.Rest = snapshot.Tasks.Count > LargeService ? (now, now + (RestPerTask * snapshot.Tasks.Count)) : null;
         steps.AddRange(plan.Steps);
         waiting.Set(id, memory.WaitingAt(now));
+        waiting.Queue.Set(id, plan.Queued);
         _wakes.Remove(id);
         if (plan.WakeAt is { } wake)
         {

@@ -1,3 +1,4 @@
+using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 
 namespace Skep.Manager.Scheduling;
@@ -6,7 +7,8 @@ namespace Skep.Manager.Scheduling;
 /// Places the task groups of one scheduling round. The share with the lowest dominant usage goes next, and none exceeds its capacity.
 /// Within a share, groups keep their order. Pure.
 /// </summary>
-internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement volumes, Successors successors, DateTimeOffset now)
+internal sealed class FairPlacement(
+    Fleet fleet, Placer placer, VolumePlacement volumes, Successors successors, TaskBudget budget, DateTimeOffset now)
 {
     // A turn gives a share this fraction of the cluster, or one task. Each turn visits all nodes, so turns cannot be single tasks.
     private const double SharePerTurn = 0.005;
@@ -19,6 +21,9 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement 
 
     /// <summary>The unplaced tasks of each group, with the reason if their share held them back.</summary>
     public List<(TaskRequirements Requested, List<SwarmTask> Tasks, RoleShortage? Shortage)> Left { get; } = [];
+
+    /// <summary>The tasks that were not tried, because the budget was spent.</summary>
+    public List<Unplaced> Deferred { get; } = [];
 
     /// <summary>Places groups of tasks with identical requirements.</summary>
     public void Run(IEnumerable<List<SwarmTask>> groups)
@@ -49,11 +54,18 @@ internal sealed class FairPlacement(Fleet fleet, Placer placer, VolumePlacement 
     {
         Quantities each = group.Requested.Quantities;
         int waiting = group.Tasks.Count - group.Done;
-        int wanted = isAlone ? waiting : (int)Math.Clamp(SharePerTurn / each.ShareOf(fleet.Roles.Total), 1, waiting);
+        int admitted = budget.Allows(waiting);
+        if (admitted == 0)
+        {
+            Deferred.Add(new(fleet.Networks.Tie(group.Requested), waiting, LacksClusterCapacity: false));
+            return false;
+        }
+        int wanted = isAlone ? admitted : (int)Math.Clamp(SharePerTurn / each.ShareOf(fleet.Roles.Total), 1, admitted);
         int allowed = Math.Min(wanted, fleet.Roles.CapacityFor(group.Role).Holds(each));
         TaskRequirements requested = group.Requested.With(volumes.TiesOf(group.Tasks[0]));
         int placed = Place(requested, group.Tasks.GetRange(group.Done, allowed));
         group.Done += placed;
+        budget.Spend(placed);
         if (placed < wanted)
         {
             Left.Add((requested, group.Tasks[group.Done..], placed == allowed ? fleet.Roles.Shortage(group.Role, each) : null));

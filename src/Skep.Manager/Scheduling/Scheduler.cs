@@ -4,6 +4,7 @@ using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Loops;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Volumes;
 using Skep.Store;
 using Skep.V1;
@@ -13,9 +14,19 @@ namespace Skep.Manager.Scheduling;
 /// <summary>
 /// The loop around <see cref="SchedulerCore"/>: receives changes, debounces them, and writes the decisions that are still valid.
 /// </summary>
-internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, TimeProvider time, ILogger<Scheduler> logger)
+internal sealed partial class Scheduler(
+    ClusterStore store, SharedFleet shared, TimeProvider time, ILogger<Scheduler> logger, int maxInFlight = Scheduler.MaxInFlight)
     : ManagerLoop(time, logger)
 {
+    /// <summary>
+    /// Above the orchestrator's limit, so it matters only when many existing tasks need a node at once, as after an outage.
+    /// </summary>
+    public const int MaxInFlight = 2 * Orchestrator.MaxInFlight;
+
+    private static readonly TimeSpan RetryDeferredAfter = TimeSpan.FromMilliseconds(500);
+
+    private readonly TaskWindow _window = new(maxInFlight, Docker.Swarmkit.V1.TaskState.Assigned);
+
     private TimeSpan Now => Time.GetElapsedTime(0);
 
     protected override async Task RunAsync(CancellationToken ct)
@@ -25,6 +36,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
         ((SchedulerCore core, ReturningNodes returning), StoreSubscription subscription) = store.LoadAndSubscribe(view =>
         {
             adopter.Load(view);
+            _window.Load(view, Time.GetUtcNow());
             return (SchedulerCore.From(view), new ReturningNodes(view.List<Docker.Swarmkit.V1.Node>()));
         });
         using var meter = new Meter("Skep");
@@ -58,6 +70,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
         Debounce debounce,
         CancellationToken ct)
     {
+        TimeSpan? retryAt = core is { HasDeferred: true, Waiting: > 0 } ? Now + RetryDeferredAfter : null;
         while (true)
         {
             while (commits.TryRead(out StoreCommit? commit))
@@ -72,11 +85,11 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
             {
                 Note(core, adopter, returned, debounce);
             }
-            if (debounce.IsPending && debounce.Left <= TimeSpan.Zero)
+            if ((debounce.IsPending && debounce.Left <= TimeSpan.Zero) || retryAt <= Now)
             {
                 return true;
             }
-            TimeSpan? left = returning.DueAt - Now;
+            TimeSpan? left = (retryAt < returning.DueAt ? retryAt : returning.DueAt ?? retryAt) - Now;
             if (debounce.IsPending && (left is null || debounce.Left < left))
             {
                 left = debounce.Left;
@@ -113,6 +126,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
             foreach (StoreChange change in changes)
             {
                 again |= core.Note(change, now) | adopter.Note(change);
+                _window.Note(change, now);
             }
         }
         shared.NoteChange();
@@ -142,7 +156,7 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
                 debounce.Touch();
                 return;
             }
-            decisions = core.Decide(Time.GetUtcNow());
+            decisions = core.Decide(Time.GetUtcNow(), _window.BudgetAt(Time.GetUtcNow()));
         }
         shared.NoteChange();
         debounce.Unplaced = core.Waiting;
@@ -165,6 +179,10 @@ internal sealed partial class Scheduler(ClusterStore store, SharedFleet shared, 
                 else if (decision.Volume is not null)
                 {
                     forVolumes.Add(decision);
+                }
+                else
+                {
+                    _window.Put(tx.Get<SwarmTask>(decision.Task.Id)!, now.ToDateTimeOffset());
                 }
             },
             ct);

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Shares;
 using Skep.Scheduling;
 using Skep.Specs;
@@ -34,6 +35,9 @@ internal sealed class SchedulerCore
 
     /// <summary>How many tasks the last round left waiting for the node of a volume.</summary>
     public int WaitingForVolumes { get; private set; }
+
+    /// <summary>Whether the last round left tasks untried for lack of budget.</summary>
+    public bool HasDeferred { get; private set; }
 
     /// <summary>The number of pending tasks.</summary>
     public int Waiting => _unassigned.Count + _preassigned.Count;
@@ -70,10 +74,11 @@ internal sealed class SchedulerCore
         return matters && Waiting > 0;
     }
 
-    /// <summary>Decides on every pending task. Decisions take effect in memory immediately; see <see cref="TakeBack"/>.</summary>
-    public List<Decision> Decide(DateTimeOffset now) => _successors.WhileRetired(() => Round(now));
+    /// <summary>Decides on the pending tasks. Decisions take effect in memory immediately; see <see cref="TakeBack"/>.</summary>
+    public List<Decision> Decide(DateTimeOffset now, TaskBudget? budget = null) =>
+        _successors.WhileRetired(() => Round(budget ?? TaskBudget.Unlimited, now));
 
-    private List<Decision> Round(DateTimeOffset now)
+    private List<Decision> Round(TaskBudget budget, DateTimeOffset now)
     {
         var decisions = new List<Decision>();
         var bound = new List<Unplaced>();
@@ -82,7 +87,7 @@ internal sealed class SchedulerCore
             _successors.WithoutPredecessor(task, () => DecidePreassigned(task, decisions, bound));
         }
         Volumes.BeginRound(_unassigned.Values);
-        var placement = new FairPlacement(Fleet, _placer, Volumes, _successors, now);
+        var placement = new FairPlacement(Fleet, _placer, Volumes, _successors, budget, now);
         placement.Run(Groups(decisions));
         _successors.PlaceLeft(placement, now);
         foreach (Placed p in placement.Placed)
@@ -100,12 +105,14 @@ internal sealed class SchedulerCore
             Explain(tasks, shortage?.Status ?? volume?.Status ?? WhyNoNode(requested, tasks[0], reasons), decisions, volume);
         }
         WaitingForVolumes = forVolumes;
+        HasDeferred = placement.Deferred.Count > 0;
         Fleet.Unplaced =
         [
             .. bound.GroupBy(static u => (u.Requested.ServiceId, u.LacksClusterCapacity))
                 .Select(static all => all.First() with { Tasks = all.Count(), NodeIds = [.. all.SelectMany(static u => u.NodeIds!)] }),
             .. placement.Left.Where(static left => left.Shortage is not { IsKeptForOthers: false })
                 .Select(left => new Unplaced(Fleet.Networks.Tie(left.Requested), left.Tasks.Count, left.Shortage is not null)),
+            .. placement.Deferred,
         ];
         return decisions;
     }

@@ -189,9 +189,9 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             .Take((int)Math.Max(0, Math.Min((long)replicated.Replicas - filled.Count, int.MaxValue)));
     }
 
-    private IEnumerable<Reason> ServiceWideReasons(Service service, TaskCounts count) => cluster.ScheduleOf(service) is { } schedule
+    private IEnumerable<Reason> ServiceWideReasons(Service service, TaskCounts count) => (cluster.ScheduleOf(service) is { } schedule
         ? ScheduleExplainer.Explain(schedule, service.Spec.Annotations.Name)
-        : ReasonsWithoutSchedule(service, count);
+        : ReasonsWithoutSchedule(service, count)).Concat(NotCreated(service, count));
 
     private IEnumerable<Reason> ReasonsWithoutSchedule(Service service, TaskCounts count)
     {
@@ -223,7 +223,20 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             placement.Summary = $"no node is eligible for this global service: {placement.Summary}";
             yield return placement;
         }
-        if (service.Spec.Replicated is { Replicas: > 0 } && count.DesiredTasks > 0 && cluster.TasksOf(service.Id).Length == 0)
+    }
+
+    private IEnumerable<Reason> NotCreated(Service service, TaskCounts count)
+    {
+        if (cluster.Waiting.Queue.TasksOf(service.Id) is > 0 and var queued)
+        {
+            yield return new()
+            {
+                Kind = Kind.NotAllocated,
+                Summary = $"it has {UserText.Count(queued, "queued task")}, of {cluster.Waiting.Queue.Tasks} in the cluster; "
+                    + "tasks are created as fast as the nodes confirm earlier ones",
+            };
+        }
+        else if (service.Spec.Replicated is { Replicas: > 0 } && count.DesiredTasks > 0 && cluster.TasksOf(service.Id).Length == 0)
         {
             yield return new() { Kind = Kind.NotAllocated, Summary = "its tasks have not been created yet" };
         }

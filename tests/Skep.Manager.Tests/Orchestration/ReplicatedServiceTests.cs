@@ -178,11 +178,4 @@ public sealed class ReplicatedServiceTests
         _manager.RunUntil(() => _manager.Store.Read(v => v.Get<Service>("web")) is null, "the service is gone");
         Assert.Empty(_manager.Tasks());
     }
-
-    [Fact]
-    public void Tasks_beyond_the_limit_of_one_plan_are_created_by_the_next()
-    {
-        _manager.Create(s => s.Replicated.Replicas = ReplicatedServices.MaxNewTasks + 5);
-        Assert.Equal(ReplicatedServices.MaxNewTasks + 5, _manager.Wanted().Count);
-    }
 }

@@ -47,6 +47,25 @@ public sealed class SchedulerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_backlog_is_placed_one_window_at_a_time()
+    {
+        const int Window = 40;
+        await using var scheduler = new Scheduler(_store, new(), _time, NullLogger<Scheduler>.Instance, Window);
+        await HaveAsync(A.Node("a"));
+        await _store.BatchAsync(Enumerable.Range(0, 3 * Window), static (tx, i) => tx.Create(A.Task($"t{i}")));
+
+        scheduler.Start();
+
+        for (int round = 0; round < 3; round++)
+        {
+            SwarmTask first = await SeenAsync(t => t.Status.State == TaskState.Assigned, $"round {round}");
+            List<SwarmTask> placed = _store.Read(v => v.List<SwarmTask>().Where(t => t.Meta.Version.Equals(first.Meta.Version)).ToList());
+            Assert.Equal(Window, placed.Count);
+            await _store.BatchAsync(placed, static (tx, t) => tx.Update(new SwarmTask(t) { Status = new() { State = TaskState.Running } }));
+        }
+    }
+
+    [Fact]
     public async Task A_task_without_place_says_why_and_goes_to_a_node_that_joins()
     {
         await HaveAsync(A.Task("t"));

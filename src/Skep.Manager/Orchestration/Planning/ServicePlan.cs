@@ -35,6 +35,12 @@ internal sealed class ServicePlan
     /// <summary>When to plan again even if nothing changes, or null.</summary>
     public DateTimeOffset? WakeAt { get; private set; }
 
+    /// <summary>Limits the slots that the plan adds. Replacements and the tasks of global services count, but never wait.</summary>
+    public TaskBudget Budget { get; init; } = TaskBudget.Unlimited;
+
+    /// <summary>How many slots are left for a later plan.</summary>
+    public long Queued { get; private set; }
+
     /// <summary>What to write, in order.</summary>
     public IReadOnlyList<PlanStep> Steps => _steps;
 
@@ -70,6 +76,15 @@ internal sealed class ServicePlan
         }
     }
 
+    /// <summary>Returns how many of the missing slots may be filled now, and queues the others.</summary>
+    public int Admit(ulong missing)
+    {
+        long requested = (long)Math.Min(missing, int.MaxValue);
+        int admitted = Budget.Allows(requested);
+        Queued = requested - admitted;
+        return admitted;
+    }
+
     public PlannedTask Create(Slot slot, TaskState desired) => Replace(slot, [], desired);
 
     /// <summary>Creates a task in a slot and shuts others down, in one step. The new task waits only for these.</summary>
@@ -96,6 +111,7 @@ internal sealed class ServicePlan
         var added = new PlannedTask(NewTask.Of(Service, Snapshot.Cluster, place, desired, _newId(), Now));
         added.Task.Annotations = succession?.ToAnnotations();
         slot.Tasks.Add(added);
+        Budget.Spend(1);
         Memory.Hold(added.Id, Now);
         _steps.Add(new TaskStep(Snapshot.ServiceId, [added.Task], moves));
         return added;

@@ -10,6 +10,9 @@ public sealed class WaitingTasks
 {
     private readonly ConcurrentDictionary<string, IReadOnlyDictionary<string, WaitingTask>> _byService = new(StringComparer.Ordinal);
 
+    /// <summary>The tasks that are not even created yet.</summary>
+    internal ServiceQueue Queue { get; } = new();
+
     /// <summary>Replaces the waiting tasks of a service.</summary>
     internal void Set(string serviceId, IReadOnlyDictionary<string, WaitingTask> tasks)
     {
@@ -27,7 +30,11 @@ public sealed class WaitingTasks
     internal void Forget(string serviceId) => _byService.TryRemove(serviceId, out _);
 
     /// <summary>Removes everything, because another manager may decide from here on.</summary>
-    internal void Clear() => _byService.Clear();
+    internal void Clear()
+    {
+        _byService.Clear();
+        Queue.Clear();
+    }
 
     /// <summary>What a task is waiting for; null if it is not known.</summary>
     internal WaitingTask? Find(string serviceId, string taskId) =>

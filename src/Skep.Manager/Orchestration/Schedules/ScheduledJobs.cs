@@ -123,7 +123,7 @@ internal static class ScheduledJobs
 
         // A task that has failed is not restarted while its volume is held.
         bool awaitsRestart = tasks.Exists(t => t.Observed() > TaskState.Complete && plan.Snapshot.Holds.ContainsKey(t.Id));
-        return plan.WakeAt is not null || awaitsRestart || tasks.Exists(task => IsActive(plan, task)) ? Activity.Busy
+        return plan.WakeAt is not null || plan.Queued > 0 || awaitsRestart || tasks.Exists(task => IsActive(plan, task)) ? Activity.Busy
             : plan.Steps.Count > 0 ? Activity.Changing
             : tasks.Exists(static t => t.IsWanted() && !t.HasEnded()) ? Activity.Lost
             : Activity.Idle;

@@ -33,7 +33,9 @@ internal static class ReplicatedJobs
             }
         }
         ulong mayRun = job.MaxConcurrent == 0 ? ulong.MaxValue : job.MaxConcurrent;
-        for (ulong number = 0; number < job.TotalCompletions && running < mayRun && running + settled < job.TotalCompletions; number++)
+        ulong wanted = Math.Min(mayRun, job.TotalCompletions - Math.Min(settled, job.TotalCompletions));
+        int left = plan.Admit(wanted - Math.Min(running, wanted));
+        for (ulong number = 0; number < job.TotalCompletions && left > 0; number++)
         {
             var key = SlotKey.Numbered(number);
             if (slots.TryGetValue(key, out Slot? slot))
@@ -48,7 +50,7 @@ internal static class ReplicatedJobs
                 slots[key] = slot = new(key);
             }
             plan.Create(slot, RestartSupervisor.HasBlockingTask(plan, slot) ? TaskState.Ready : TaskState.Complete);
-            running++;
+            left--;
         }
         foreach (Slot slot in slots.Values)
         {

@@ -5,9 +5,6 @@ namespace Skep.Manager.Orchestration;
 /// <summary>Keeps as many numbered slots filled as a replicated service specifies.</summary>
 internal static class ReplicatedServices
 {
-    /// <summary>The maximum number of tasks that one plan creates; the next plan follows immediately and creates more.</summary>
-    public const int MaxNewTasks = 10_000;
-
     public static void Plan(ServicePlan plan)
     {
         Dictionary<SlotKey, Slot> slots = Slot.Group(plan.Snapshot.Tasks, static t => SlotKey.Numbered(t.Slot));
@@ -28,7 +25,9 @@ internal static class ReplicatedServices
         {
             ScaleUp(plan, slots, filled, empty, replicas);
         }
-        foreach (Slot slot in empty)
+
+        // A queued slot keeps its history.
+        foreach (Slot slot in plan.Queued == 0 ? empty : [])
         {
             RemoveAll(plan, slot);
         }
@@ -86,13 +85,8 @@ internal static class ReplicatedServices
     {
         HashSet<ulong> taken = [.. filled.Select(static s => s.Key.Slot)];
         ulong number = 0;
-        for (int made = 0; (ulong)filled.Count < replicas; made++)
+        for (int left = plan.Admit(replicas - (ulong)filled.Count); left > 0; left--)
         {
-            if (made == MaxNewTasks)
-            {
-                plan.Wake(plan.Now);
-                return;
-            }
             while (taken.Contains(++number))
             {
             }

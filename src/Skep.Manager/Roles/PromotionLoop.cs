@@ -51,9 +51,10 @@ public sealed partial class PromotionLoop(
     {
         using StoreSubscription subscription = store.Subscribe();
         Task? commits = null;
+        var disk = new SlowDiskDetector();
         while (true)
         {
-            await StepsAsync(ct);
+            await StepsAsync(disk, ct);
 
             // Members' progress causes no commits, so the loop also polls. A single manager waits until another joins.
             commits ??= UntilManagerChangesAsync(subscription, ct);
@@ -86,12 +87,14 @@ public sealed partial class PromotionLoop(
         }
     }
 
-    private async Task StepsAsync(CancellationToken ct)
+    private async Task StepsAsync(SlowDiskDetector disk, CancellationToken ct)
     {
         await roster.RefreshAsync(ct);
         List<Node> nodes = store.Read(static view => view.List<Node>().Where(IsConcerned).ToList());
         List<ServiceGroupView> groups = [.. services.Open.Select(ViewOf)];
-        if (RoleStep.Next(members.View, roster.Progress, nodes, roster.IsReachable, groups, members.IsDiskFull) is not { } step)
+        MembersView current = members.View;
+        bool isDiskSlow = disk.IsSlow(current.CommitIndex, current.AppliedIndex);
+        if (RoleStep.Next(current, roster.Progress, nodes, roster.IsReachable, groups, members.IsDiskFull, isDiskSlow) is not { } step)
         {
             _idlePolls++;
         }

@@ -17,6 +17,7 @@ internal abstract record RoleStep
     /// <param name="nodes">The current, future and former managers' nodes.</param>
     /// <param name="isReachable">Whether a member is responding.</param>
     /// <param name="isDiskFull">Whether the leader's own disk is full.</param>
+    /// <param name="isDiskSlow">Whether it is much slower than the followers' disks.</param>
     /// <returns>Null if the membership is as desired, or the leader can only wait.</returns>
     public static RoleStep? Next(
         MembersView view,
@@ -24,7 +25,8 @@ internal abstract record RoleStep
         IReadOnlyCollection<Node> nodes,
         Func<MembersView, ulong, bool> isReachable,
         IReadOnlyCollection<ServiceGroupView> services,
-        bool isDiskFull = false)
+        bool isDiskFull = false,
+        bool isDiskSlow = false)
     {
         // The group accepts one membership change at a time.
         if (!view.IsLeading || view.Members.Any(static m => m.Kind == MemberKind.Leaving))
@@ -37,6 +39,11 @@ internal abstract record RoleStep
             return Furthest(view, progress, isReachable, services) is { } next
                 ? new Transfer(next.Id, $"This manager's disk is full: transferring leadership to {next.Id:x} at {next.Address}")
                 : null;
+        }
+        if (isDiskSlow && Furthest(view, progress, isReachable, services) is { } faster)
+        {
+            string why = $"This manager's disk is slower than the others': transferring leadership to {faster.Id:x} at {faster.Address}";
+            return new Transfer(faster.Id, why) { CanWait = true };
         }
         RoleStep? departure = Removal(view, progress, nodes, isReachable, services);
         return (RoleStep?)Promotion(nodes)

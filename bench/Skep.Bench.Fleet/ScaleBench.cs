@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Docker.Swarmkit.V1;
+using Google.Protobuf;
 using Grpc.Net.Client;
 using Skep.Bench.Fleet.Load;
 using Skep.Bench.Shared;
@@ -67,12 +68,17 @@ internal static class ScaleBench
         var clock = Stopwatch.StartNew();
         group.Kill(leader);
 
-        await Wait.UntilAsync("the first new session", () => areBack.Contains(true), ct);
-        double first = clock.Elapsed.TotalSeconds;
+        Control.ControlClient survivor = group.ControlOf((leader + 1) % group.Count);
+        await Wait.UntilAnsweredAsync("a write", async () =>
+        {
+            ConfigSpec spec = new() { Annotations = new() { Name = $"{Guid.NewGuid():N}" }, Data = ByteString.CopyFromUtf8("x") };
+            await survivor.CreateConfigAsync(new() { Spec = spec }, cancellationToken: ct);
+            return true;
+        }, ct);
+        double write = clock.Elapsed.TotalSeconds;
         await Wait.UntilAsync("all new sessions", () => !areBack.Contains(false), ct);
         double last = clock.Elapsed.TotalSeconds;
-        Control.ControlClient survivor = group.ControlOf((leader + 1) % group.Count);
         await Wait.UntilAnsweredAsync("all tasks to run", () => rig.Deployment.RunsAsync(survivor, ct), ct);
-        return $"first node back after {first:0.0} s, last after {last:0.0} s, {rig.Deployment.Arrivals - arrivals:N0} tasks replaced";
+        return $"a write after {write:0.0} s, all nodes back after {last:0.0} s, {rig.Deployment.Arrivals - arrivals:N0} tasks replaced";
     }
 }

@@ -1,24 +1,14 @@
 // Measures the HTTP router of swarmd in turns with Traefik and HAProxy, in a network namespace that has only a loopback.
 // Needs root, ./run --build (or SKEP_BIN), traefik in the PATH, and Debian's haproxy, nghttp2-client, curl, openssl and iproute2.
 // usage: Skep.Bench.Router [--rounds 3] [--seconds 5]
-using System.Diagnostics;
 using System.Globalization;
 using Skep.Bench.Router;
 using Skep.Bench.Shared;
 
-const string ChildFlag = "--in-namespace";
-
 CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
-if (args is not [ChildFlag, .. string[] flags])
+if (args is not [OwnNamespaces.Flag, .. string[] flags])
 {
-    string[] self = Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet"
-        ? [Environment.ProcessPath!, Environment.GetCommandLineArgs()[0]]
-        : [Environment.ProcessPath!];
-
-    // The end of the PID namespace also ends the tasks, which outlive swarmd.
-    using var child = Process.Start("unshare", ["--net", "--pid", "--mount-proc", "--kill-child", .. self, ChildFlag, .. args]);
-    await child.WaitForExitAsync();
-    return child.ExitCode;
+    return await OwnNamespaces.RunAsync(args);
 }
 
 Dictionary<string, int> options = new() { ["--rounds"] = 3, ["--seconds"] = 5 };
@@ -33,7 +23,6 @@ foreach (string[] flag in flags.Chunk(2))
 }
 
 Console.WriteLine($"{Environment.ProcessorCount} cores, load {Machine.Load} at start");
-await Machine.RunAsync("ip", ["link", "set", "lo", "up"]);
 using var rig = new Rig();
 Proxy[] proxies = await rig.StartAsync();
 foreach (Load load in Load.All)

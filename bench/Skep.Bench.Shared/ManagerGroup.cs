@@ -32,6 +32,8 @@ public sealed class ManagerGroup : IAsyncDisposable
 
     public int Count => _members.Count;
 
+    public string Swarmctl => Path.Combine(_programs, "swarmctl");
+
     public IEnumerable<int> Pids => _members.Where(static m => m.Process is { HasExited: false }).Select(static m => m.Process!.Id);
 
     /// <param name="count">How many managers.</param>

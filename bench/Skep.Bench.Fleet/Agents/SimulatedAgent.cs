@@ -99,6 +99,7 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
             IgnoreAsync(new TaskConnections.TaskConnectionsClient(channel).Listen(new(), cancellationToken: ct)),
             new NodeHealth.NodeHealthClient(channel).ReportAsync(new(), cancellationToken: ct).ResponseAsync,
             ReportUsageAsync(new(channel), ct),
+            FollowEndpointsAsync(new(channel), ct),
             Task.Delay(Timeout.Infinite, ct)),
     ];
 
@@ -109,6 +110,19 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
         {
             while (await call.ResponseStream.MoveNext())
             {
+            }
+        }
+    }
+
+    private static async Task FollowEndpointsAsync(Endpoints.EndpointsClient client, CancellationToken ct)
+    {
+        using AsyncDuplexStreamingCall<EndpointAck, EndpointUpdate> call = client.Watch(cancellationToken: ct);
+        await call.RequestStream.WriteAsync(new(), ct);
+        await foreach (EndpointUpdate update in call.ResponseStream.ReadAllAsync(ct))
+        {
+            if (!update.More)
+            {
+                await call.RequestStream.WriteAsync(new() { Sequence = update.Sequence }, ct);
             }
         }
     }

@@ -62,10 +62,25 @@ internal sealed class Deployment(int replicas)
         return $"{tasks / (_clock.Elapsed - began).TotalSeconds:N0} placements per second, {Latencies.Describe(_placementMs.Values)}";
     }
 
+    /// <summary>Creates a service with three tasks, and waits until the managers report them as running.</summary>
+    public async Task RunSmallServiceAsync(Control.ControlClient control, CancellationToken ct)
+    {
+        const int Tasks = 3;
+        Wanted += Tasks;
+        ServiceSpec spec = Spec(0, Tasks);
+        spec.Annotations.Name = $"small-{Wanted}";
+        string id = (await control.CreateServiceAsync(new() { Spec = spec }, cancellationToken: ct)).Service.Id;
+        ServiceIds.Enqueue(id);
+        await Wait.UntilAnsweredAsync("the small service", async () => await CountRunningAsync(control, [id], ct) == Tasks, ct);
+    }
+
     /// <summary>Whether the managers report all tasks as running.</summary>
     public async Task<bool> RunsAsync(Control.ControlClient control, CancellationToken ct) =>
-        (await control.ListServiceStatusesAsync(new() { Services = { ServiceIds } }, cancellationToken: ct))
-            .Statuses.Sum(static s => (long)s.RunningTasks) == Wanted;
+        await CountRunningAsync(control, ServiceIds, ct) == Wanted;
+
+    private static async Task<long> CountRunningAsync(Control.ControlClient control, IEnumerable<string> ids, CancellationToken ct) =>
+        (await control.ListServiceStatusesAsync(new() { Services = { ids } }, cancellationToken: ct))
+            .Statuses.Sum(static s => (long)s.RunningTasks);
 
     private static ServiceSpec Spec(int number, int tasks) => new()
     {

@@ -38,9 +38,15 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     {
         TimeProvider time = services.Options.Time;
         long started = time.GetTimestamp();
+        HashSet<string>? first = null;
         while (true)
         {
             IList<ContainerListResponse> users = await ListAsync(new() { All = true, Filters = Filters(("volume", name)) }, ct);
+            first ??= [.. users.Select(static c => c.ID)];
+            if (users.FirstOrDefault(c => !first.Contains(c.ID)) is { } added)
+            {
+                throw new TaskTemporaryException($"container {added.ID} began to use volume {name} during its removal");
+            }
             try
             {
                 // The containers of ended tasks are kept for their logs, and they hold the volume.

@@ -120,10 +120,7 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
         await call.RequestStream.WriteAsync(new(), ct);
         await foreach (EndpointUpdate update in call.ResponseStream.ReadAllAsync(ct))
         {
-            if (!update.More)
-            {
-                await call.RequestStream.WriteAsync(new() { Sequence = update.Sequence }, ct);
-            }
+            await call.RequestStream.WriteAsync(new() { Sequence = update.Sequence }, ct);
         }
     }
 

@@ -142,14 +142,18 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
                 .Select(static s => s.Id).ToList()));
         }
         MarkServicesOfNodes();
+
+        // While the window is closed, small services try the reserve at each sweep.
+        bool isSweep = now >= _window.NextSweep;
         TaskBudget budget = _window.BudgetAt(now);
-        if (_dirtyServices.Count > 0 || (waiting.Queue.Tasks > 0 && _window.IsOpen))
+        bool servesQueue = waiting.Queue.Tasks > 0 && (_window.IsOpen || isSweep);
+        if (_dirtyServices.Count > 0 || servesQueue)
         {
-            await store.BatchAsync(PlanRound(budget, now), Write, ct);
+            await store.BatchAsync(PlanRound(servesQueue ? waiting.Queue.InTurn(_window.IsOpen) : [], budget, now), Write, ct);
         }
     }
 
-    private List<PlanStep> PlanRound(TaskBudget budget, DateTimeOffset now)
+    private List<PlanStep> PlanRound(IEnumerable<string> queued, TaskBudget budget, DateTimeOffset now)
     {
         var steps = new List<PlanStep>();
         Cluster? cluster = store.Read(static view => view.List<Cluster>().FirstOrDefault());
@@ -158,12 +162,8 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         void PlanService(string id) => Plan(store.Read(view => ServiceSnapshot.Of(id, view, cluster, _networks)), budget, now, steps);
 
         // The queue goes first, so that a change of a service does not put it ahead of those that wait.
-        foreach (string id in waiting.Queue.Tasks > 0 && _window.IsOpen ? waiting.Queue.InOrder() : [])
+        foreach (string id in queued.Where(id => budget.Allows(waiting.Queue.TasksOf(id)) > 0))
         {
-            if (budget.Allows(int.MaxValue) == 0)
-            {
-                break;
-            }
             _dirtyServices.Remove(id);
             PlanService(id);
         }

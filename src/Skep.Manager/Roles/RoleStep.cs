@@ -40,7 +40,10 @@ internal abstract record RoleStep
                 ? new Transfer(next.Id, $"This manager's disk is full: transferring leadership to {next.Id:x} at {next.Address}")
                 : null;
         }
-        if (isDiskSlow && Furthest(view, progress, isReachable, services) is { } faster)
+
+        // An observer would transfer the leadership back.
+        bool MayLead(MembersView v, ulong id) => isReachable(v, id) && !services.Any(s => Observers.Has(s.Name, id, v, nodes));
+        if (isDiskSlow && Furthest(view, progress, MayLead, services) is { } faster)
         {
             string why = $"This manager's disk is slower than the others': transferring leadership to {faster.Id:x} at {faster.Address}";
             return new Transfer(faster.Id, why) { CanWait = true };

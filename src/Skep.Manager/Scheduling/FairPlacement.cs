@@ -22,8 +22,8 @@ internal sealed class FairPlacement(
     /// <summary>The unplaced tasks of each group, with the reason if their share held them back.</summary>
     public List<(TaskRequirements Requested, List<SwarmTask> Tasks, RoleShortage? Shortage)> Left { get; } = [];
 
-    /// <summary>The tasks that were not tried, because the budget was spent.</summary>
-    public List<Unplaced> Deferred { get; } = [];
+    /// <summary>The tasks that have a suitable node, but wait because the budget was spent.</summary>
+    public List<(TaskRequirements Requested, List<SwarmTask> Tasks)> Deferred { get; } = [];
 
     /// <summary>Places groups of tasks with identical requirements.</summary>
     public void Run(IEnumerable<List<SwarmTask>> groups)
@@ -54,15 +54,16 @@ internal sealed class FairPlacement(
     {
         Quantities each = group.Requested.Quantities;
         int waiting = group.Tasks.Count - group.Done;
+        int held = fleet.Roles.CapacityFor(group.Role).Holds(each);
+        TaskRequirements requested = group.Requested.With(volumes.TiesOf(group.Tasks[0]));
         int admitted = budget.Allows(waiting);
-        if (admitted == 0)
+        if (admitted == 0 && held > 0 && fleet.Networks.Tie(requested) is var tied && fleet.Nodes.Any(node => Feasibility.Fits(tied, node)))
         {
-            Deferred.Add(new(fleet.Networks.Tie(group.Requested), waiting, LacksClusterCapacity: false));
+            Deferred.Add((tied, group.Tasks[group.Done..]));
             return false;
         }
-        int wanted = isAlone ? admitted : (int)Math.Clamp(SharePerTurn / each.ShareOf(fleet.Roles.Total), 1, admitted);
-        int allowed = Math.Min(wanted, fleet.Roles.CapacityFor(group.Role).Holds(each));
-        TaskRequirements requested = group.Requested.With(volumes.TiesOf(group.Tasks[0]));
+        int wanted = Math.Max(1, isAlone ? admitted : (int)Math.Min(SharePerTurn / each.ShareOf(fleet.Roles.Total), admitted));
+        int allowed = Math.Min(wanted, held);
         int placed = Place(requested, group.Tasks.GetRange(group.Done, allowed));
         group.Done += placed;
         budget.Spend(placed);

@@ -36,7 +36,7 @@ internal sealed class SchedulerCore
     /// <summary>How many tasks the last round left waiting for the node of a volume.</summary>
     public int WaitingForVolumes { get; private set; }
 
-    /// <summary>Whether the last round left tasks untried for lack of budget.</summary>
+    /// <summary>Whether the last round left tasks pending for lack of budget.</summary>
     public bool HasDeferred { get; private set; }
 
     /// <summary>The number of pending tasks.</summary>
@@ -105,6 +105,7 @@ internal sealed class SchedulerCore
             Explain(tasks, shortage?.Status ?? volume?.Status ?? WhyNoNode(requested, tasks[0], reasons), decisions, volume);
         }
         WaitingForVolumes = forVolumes;
+        Explain(placement.Deferred.SelectMany(static d => d.Tasks), why: "", decisions);
         HasDeferred = placement.Deferred.Count > 0;
         Fleet.Unplaced =
         [
@@ -112,7 +113,7 @@ internal sealed class SchedulerCore
                 .Select(static all => all.First() with { Tasks = all.Count(), NodeIds = [.. all.SelectMany(static u => u.NodeIds!)] }),
             .. placement.Left.Where(static left => left.Shortage is not { IsKeptForOthers: false })
                 .Select(left => new Unplaced(Fleet.Networks.Tie(left.Requested), left.Tasks.Count, left.Shortage is not null)),
-            .. placement.Deferred,
+            .. placement.Deferred.Select(static d => new Unplaced(d.Requested, d.Tasks.Count, LacksClusterCapacity: false)),
         ];
         return decisions;
     }

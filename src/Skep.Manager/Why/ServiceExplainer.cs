@@ -36,7 +36,8 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         {
             ServiceSpec.ModeOneofCase.ReplicatedJob when service.Spec.ReplicatedJob.TotalCompletions == 0 => true,
             ServiceSpec.ModeOneofCase.ReplicatedJob or ServiceSpec.ModeOneofCase.GlobalJob => JobProgress.Of(cluster, service).IsComplete,
-            _ => count.RunningTasks >= count.DesiredTasks && Troubled(service).Count == 0 && !IsWithoutNode(service),
+            _ => count.RunningTasks >= count.DesiredTasks && Troubled(service).Count == 0 && !IsWithoutNode(service)
+                && (ulong)cluster.TasksOf(service.Id).Count(static t => t.IsWanted()) >= (service.Spec.Replicated?.Replicas ?? 0),
         };
     }
 

@@ -67,14 +67,41 @@ public sealed class A_burst_of_tasks
     {
         CreateBurst();
         _manager.Create(s => s.Replicated.Replicas = 100);
-        var digest = new ClusterDigest(_manager.Store, _manager.Waiting, new(), _manager.Time);
 
-        V1.ServiceExplanation why = new ServiceExplainer(digest.Snapshot()).Explain(_manager.Service());
+        V1.ServiceExplanation why = Why();
         _manager.Remove("burst");
 
         Assert.False(why.Converged);
         Assert.StartsWith("it has 100 queued tasks, of 2100 in the cluster", Assert.Single(why.Reasons).Summary, StringComparison.Ordinal);
         Assert.Equal((0L, 100), (_manager.Waiting.Queue.Tasks, _manager.Tasks().Count));
+    }
+
+    [Fact]
+    public void Does_not_starve_behind_a_stream_of_smaller_ones()
+    {
+        CreateBurst(s => s.Replicated.Replicas = 3 * Window);
+
+        for (int turn = 0; turn < 4; turn++)
+        {
+            _manager.Create(s => s.Replicated.Replicas = Window, $"smaller-{turn}");
+            long queued = _manager.Waiting.Queue.Tasks;
+            _manager.RunUntil(() => _manager.Waiting.Queue.Tasks < queued, "the next turn");
+        }
+
+        Assert.Equal(2 * Window, _manager.Tasks("burst").Count);
+    }
+
+    [Fact]
+    public void Keeps_a_service_from_converging_on_tasks_that_are_stopping()
+    {
+        _manager.Create(s => s.Replicated.Replicas = 20);
+        _manager.RunUntilRunning(20);
+        CreateBurst();
+
+        _manager.Update(s => s.Replicated.Replicas = 0);
+        _manager.Update(s => s.Replicated.Replicas = 20);
+
+        Assert.False(Why().Converged);
     }
 
     [Fact]
@@ -127,6 +154,10 @@ public sealed class A_burst_of_tasks
 
     private static int Count(LittleManager manager, Func<TaskState, bool> counts) =>
         manager.Store.Read(view => view.List<SwarmTask>().Count(t => counts(t.Observed())));
+
+    private V1.ServiceExplanation Why() =>
+        new ServiceExplainer(new ClusterDigest(_manager.Store, _manager.Waiting, new(), _manager.Time).Snapshot())
+            .Explain(_manager.Service());
 
     private void CreateBurst(Action<ServiceSpec>? change = null) => _manager.Create(
         spec =>

@@ -202,6 +202,16 @@ public sealed class Next_step_of_roles
     }
 
     [Fact]
+    public void A_leader_whose_disk_is_slow_transfers_the_leadership_but_not_to_an_observer()
+    {
+        Three();
+        _nodes[1].Spec.Annotations = new() { Labels = { ["skep.coordination"] = "observer" } };
+        Assert.Equal(_members[2].Id, Assert.IsType<RoleStep.Transfer>(Next(coordination: Coordination(3), slow: true)).To);
+        _unreachable.Add(_members[2].Id);
+        Assert.Null(Next(coordination: Coordination(3), slow: true));
+    }
+
+    [Fact]
     public void Nobody_leaves_when_the_rest_could_not_agree()
     {
         Three();
@@ -276,7 +286,8 @@ public sealed class Next_step_of_roles
     }
 
     private RoleStep? Next(
-        bool leads = true, bool full = false, MembersView? coordination = null, bool waits = true, MembersView? streams = null) =>
+        bool leads = true, bool full = false, MembersView? coordination = null, bool waits = true, MembersView? streams = null,
+        bool slow = false) =>
         RoleStep.Next(
             new MembersView(Self, leads, 1, Self, [.. _members], 10, 10, 10),
             _standings,
@@ -286,7 +297,8 @@ public sealed class Next_step_of_roles
                 .. coordination is null ? [] : (ServiceGroupView[])[new("coordination", coordination, waits)],
                 .. streams is null ? [] : (ServiceGroupView[])[new("streams", streams)],
             ],
-            full);
+            full,
+            slow);
 
     // Led here too, with the first of the managers.
     private MembersView Coordination(int count) => new(Self, true, 1, Self, [.. _members.Take(count)], 10, 10, 10);

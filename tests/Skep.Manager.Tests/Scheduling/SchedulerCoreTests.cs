@@ -182,6 +182,25 @@ public sealed class SchedulerCoreTests
         Assert.Equal("no suitable node (insufficient resources on 1 node)", _core.Decide(Noon).Single().Status.Err);
     }
 
+    [Fact]
+    public void Without_a_budget_only_small_services_are_placed_and_errors_stay_true()
+    {
+        Have(A.Node("a"));
+        Have(A.Task("small", "small"));
+        for (int i = 0; i < 20; i++)
+        {
+            SwarmTask fits = A.Task($"fits-{i}", "fits");
+            fits.Status.Err = "no suitable node";
+            Have(fits, A.Task($"huge-{i}", "huge").Reserving(memoryBytes: 1_000 * A.GiB));
+        }
+
+        List<Decision> decisions = _core.Decide(Noon, new(free: 0));
+
+        Assert.Equal(
+            ["fits Pending ", "huge Pending no suitable node (insufficient resources on 1 node)", "small Assigned "],
+            decisions.Select(static d => $"{d.Task.ServiceId} {d.Status.State} {d.Status.Err}").Distinct().Order(StringComparer.Ordinal));
+    }
+
     private static IEnumerable<string> Places(IEnumerable<Decision> decisions) => decisions.Select(d => d.Node!.Id);
 
     private void Have(params Skep.Api.IStoreObject[] objects)

@@ -7,6 +7,7 @@ internal sealed class ServiceQueue
 {
     private readonly ConcurrentDictionary<string, (long Tasks, long Arrival)> _services = new(StringComparer.Ordinal);
     private long _arrivals;
+    private long _batches;
     private long _tasks;
 
     /// <summary>The queued tasks of all services.</summary>
@@ -14,8 +15,12 @@ internal sealed class ServiceQueue
 
     public long TasksOf(string serviceId) => _services.GetValueOrDefault(serviceId).Tasks;
 
-    /// <summary>The queued services: the one with the fewest tasks first, and equal ones in order of arrival.</summary>
-    public IEnumerable<string> InOrder() => _services.ToArray().OrderBy(static s => s.Value).Select(static s => s.Key);
+    /// <summary>The queued services, with the fewest tasks first. Every fourth batch goes by arrival, so that none starves.</summary>
+    public IEnumerable<string> InTurn(bool isBatch)
+    {
+        bool byArrival = isBatch && ++_batches % 4 == 0;
+        return _services.ToArray().OrderBy(s => (byArrival ? 0 : s.Value.Tasks, s.Value.Arrival)).Select(static s => s.Key);
+    }
 
     public void Set(string serviceId, long tasks)
     {

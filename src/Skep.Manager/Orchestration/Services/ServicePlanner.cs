@@ -6,7 +6,8 @@ namespace Skep.Manager.Orchestration;
 internal static class ServicePlanner
 {
     /// <summary>Plans for the current state of a service.</summary>
-    public static ServicePlan Plan(ServiceSnapshot snapshot, ServiceMemory memory, TaskBudget budget, DateTimeOffset now, Func<string> newId)
+    public static ServicePlan Plan(
+        ServiceSnapshot snapshot, ServiceMemory memory, TaskBudget budget, DateTimeOffset now, Func<string> newId)
     {
         var plan = new ServicePlan(snapshot, memory, now, newId) { Budget = budget };
         if (JobSchedules.Of(snapshot.Service, snapshot.Schedule, now) is { } schedule)

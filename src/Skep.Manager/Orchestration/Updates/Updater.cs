@@ -104,7 +104,7 @@ internal sealed class Updater
                 _working.Add(slot.Key, UpdatedSlot.Begin(plan, slot, _settings, _created));
             }
         }
-        if (_working.Count == 0)
+        if (_working.Count == 0 && plan.Queued == 0)
         {
             Monitor(plan);
         }

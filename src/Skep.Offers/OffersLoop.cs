@@ -22,6 +22,9 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
     private const int RoundPause = 4;
     private const int SnapshotPause = 20;
 
+    // A smaller state is never cached: if its snapshot takes long, the thread was preempted.
+    private const int MinCachedObjects = 1_000;
+
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(1);
 
@@ -184,7 +187,8 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
         long began = Time.GetTimestamp();
         MasterSnapshot snapshot = master.TakeSnapshot();
         TimeSpan took = Time.GetElapsedTime(began);
-        _leading.Snapshot = took < MinPause ? null : new(snapshot, Time.GetTimestamp(), took * SnapshotPause);
+        int objects = master.Books.Nodes.Count + master.Books.Frameworks.Values.Sum(static f => 1 + f.Tasks.Count + f.Retired.Count);
+        _leading.Snapshot = took < MinPause || objects < MinCachedObjects ? null : new(snapshot, Time.GetTimestamp(), took * SnapshotPause);
         return snapshot;
     }
 

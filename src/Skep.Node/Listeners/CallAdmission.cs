@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
@@ -22,6 +23,9 @@ internal sealed class CallAdmission(
     /// <summary>SwarmKit's header of a forwarded call (source: moby/swarmkit protobuf/plugin/raftproxy).</summary>
     public const string Redirect = "redirect";
 
+    // All calls of a connection have the same certificate object, so its subject is parsed once.
+    private readonly ConditionalWeakTable<X509Certificate2, CertificateFacts> _facts = [];
+
     /// <summary>Lets a call in, and notes the caller where services find it.</summary>
     /// <returns>The caller, and what is to be disposed when the call ends; both null where the control socket was called.</returns>
     /// <exception cref="RpcException">PermissionDenied: this caller may not make this call.</exception>
@@ -42,7 +46,7 @@ internal sealed class CallAdmission(
             }
         }
         X509Certificate2? certificate = http.Connection.ClientCertificate;
-        CertificateFacts? facts = certificate is null ? null : CertificateFacts.Of(certificate);
+        CertificateFacts? facts = certificate is null ? null : _facts.GetValue(certificate, CertificateFacts.Of);
 
         // Entered first and authorised then, so that a removal in between is seen by one of the two. A call that was handed on is
         // both its caller's and the manager's that handed it on.

@@ -98,7 +98,8 @@ internal sealed partial class GroupJoining(
             }
             catch (Exception e) when (!ct.IsCancellationRequested && e is not ObjectDisposedException)
             {
-                string reason = IsVoterWithoutLeader(members.View) ? whyNoLeader() : e is RpcException rpc ? rpc.Status.Detail : e.Message;
+                string reason = IsVoterWithoutLeader(members.View) ? whyNoLeader()
+                    : e is RpcException { Status.Detail: [_, ..] detail } ? detail : e.Message;
                 if (reason != lastReason)
                 {
                     lastReason = reason;

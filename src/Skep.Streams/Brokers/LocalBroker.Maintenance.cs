@@ -191,9 +191,10 @@ internal sealed partial class LocalBroker
     {
         if (isFull)
         {
+            DiskCapacity disk = _directory.Space.MeasureNow();
             Faults.Raise(
                 new FaultKey(Kind.DiskFull),
-                $"{Directory} has {Disk.FreeBytes >> 20} MiB free, and {Disk.MarginBytes >> 20} MiB must stay free");
+                $"{Directory} has {disk.FreeBytes >> 20} MiB free, and {disk.MarginBytes >> 20} MiB must stay free");
         }
         else
         {
@@ -223,6 +224,7 @@ internal sealed partial class LocalBroker
             foreach (Replica replica in _replicas.Values)
             {
                 Try("retention", replica, r => r.ApplyRetention(nowMs));
+                replica.UseMarginIfNeeded();
             }
         }
 

@@ -70,7 +70,7 @@ internal sealed partial class Replica
     }
 
     // Completes the result if the log takes no write now.
-    private bool MayAppend(int bytes, short acks, Acknowledgement result)
+    private bool MayAppend(int bytes, short acks, Acknowledgement result, bool isMarker = false)
     {
         if (_leader is not { } leader || _log.IsBusy)
         {
@@ -78,7 +78,7 @@ internal sealed partial class Replica
             return false;
         }
 
-        if (!_log.Space.TryTake(bytes))
+        if (!TryTakeSpace(bytes, mayUseMargin: isMarker))
         {
             result.Complete(KafkaError.StorageError, "the broker's disk is full: lower the retention, delete a topic or add space");
             return false;

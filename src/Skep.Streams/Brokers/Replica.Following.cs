@@ -75,7 +75,7 @@ internal sealed partial class Replica
                 LogStart = _log.SyncedStart,
                 HighWatermark = _isMatched ? HighWatermark : -1,
                 WantsVerification = _wantsVerification,
-                IsFull = _log.Space.IsFull,
+                IsFull = IsOutOfSpace,
                 ExpiredBefore = _log.Compaction.ExpiredBefore,
                 PurgeableBefore = _purgeableBefore,
             };
@@ -122,7 +122,7 @@ internal sealed partial class Replica
 
             (_isMatched, _leaderWatermark) = (true, response.HighWatermark);
             _log.Delete(leader.LogStart);
-            TimeSpan? pause = !records.IsEmpty ? Store(leader, records) : leader.HasMore && _log.Space.IsFull ? RefusalPause : null;
+            TimeSpan? pause = !records.IsEmpty ? Store(leader, records) : leader.HasMore && IsOutOfSpace ? RefusalPause : null;
             _log.Commit(response.HighWatermark);
             NotePurging(leader.PurgeableBefore, leader.PurgedBefore);
             IsCopying = pause is null && leader.HasMore && State is { IsMoving: true } state && !state.InSync.Contains(_self!.Id)
@@ -140,7 +140,7 @@ internal sealed partial class Replica
     private TimeSpan? Store(in LeaderResponse leader, ReadOnlySpan<byte> records)
     {
         _isUsed = true;
-        if (!_log.Space.TryTake(records.Length))
+        if (!TryTakeSpace(records.Length, mayUseMargin: true))
         {
             return RefusalPause;
         }

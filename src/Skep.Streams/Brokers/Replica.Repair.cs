@@ -56,7 +56,7 @@ internal sealed partial class Replica
     }
 
     // Whether this replica should not be in sync.
-    private bool IsUnfit => _log.Space.IsFull || (HasMissing && State is { } state && LacksTooMuch(state));
+    private bool IsUnfit => IsOutOfSpace || (HasMissing && State is { } state && LacksTooMuch(state));
 
     /// <summary>Reads the first valid records within some offsets, for another replica.</summary>
     /// <returns>No buffer if there are none; an error if this log is not known to match the other one.</returns>

@@ -172,7 +172,7 @@ internal sealed partial class Replica
         : _log.Producers.Describe(producerId);
 
     private bool MayAppendMarker(byte[] batch, Acknowledgement result) =>
-        MayAppend(batch.Length, acks: -1, result) && KnowsTransactions(result);
+        MayAppend(batch.Length, acks: -1, result, isMarker: true) && KnowsTransactions(result);
 
     private bool KnowsTransactions(Acknowledgement result)
     {

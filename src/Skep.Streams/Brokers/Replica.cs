@@ -212,16 +212,6 @@ internal sealed partial class Replica
         return true;
     }
 
-    /// <summary>The disk has become full, or has space again.</summary>
-    public void OnSpaceChanged()
-    {
-        lock (_log.Gate)
-        {
-            _needsTick = true;
-            FetchFromLeader();
-        }
-    }
-
     // All replicas have everything, and the followers wait for more.
     private bool IsIdle => Settings.FlushTime == TimeSpan.MaxValue && (_leader is null
         || (_waitingForAll.Count + _waitingForDeletion.Count == 0 && _leader.HighWatermark == End && !_leader.WantsToResign

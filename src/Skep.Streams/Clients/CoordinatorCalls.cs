@@ -46,7 +46,7 @@ internal sealed class CoordinatorCalls(LocalBroker broker)
             KafkaError.ClusterAuthorizationFailed,
             $"transactional.id has {key.Length} characters (not an ACL problem): expected 1 to {TransactionLimits.MaxNameLength}"),
         OfTransaction when !broker.Guard.May(caller, StreamsOperation.Describe, StreamsResource.TransactionalId, key) =>
-            (KafkaError.TransactionalIdAuthorizationFailed, "see swarmctl streams allow --transactional-id"),
+            (KafkaError.TransactionalIdAuthorizationFailed, "not authorized: see swarmctl streams allow --transactional-id"),
         OfTransaction when broker.Metadata.Level < StreamsLevel.Third =>
             (KafkaError.CoordinatorNotAvailable, "transactions are available once all managers and brokers are upgraded"),
         _ => isAvailable ? null : (KafkaError.CoordinatorNotAvailable, null),

@@ -37,8 +37,8 @@ internal static class FaultTexts
             Kind.InternalError => ("an unexpected error occurred", "Its log has the stack trace."),
             Kind.DiskFull => (
                 "its disk is full",
-                "It stores no records until there is free space: lower retention.ms or retention.bytes (swarmctl streams config), delete a "
-                + "topic, or enlarge the disk."),
+                "It stores no records until there is free space: lower retention.ms or retention.bytes, or a compacted topic's "
+                + "max.compaction.lag.ms (swarmctl streams config), delete a topic, or enlarge the disk."),
             Kind.DiskFailed => (
                 "its disk has failed",
                 "The broker has stopped. Repair or replace the disk, then restart swarmd on that node."),

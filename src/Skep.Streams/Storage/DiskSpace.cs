@@ -34,6 +34,15 @@ internal sealed class DiskSpace
     /// <summary>Whether records are refused.</summary>
     public bool IsFull => _isFull;
 
+    /// <summary>Whether any of the margin's first quarter is left, which serves to end transactions on a full disk.</summary>
+    public bool HasMarginForMarkers => LeavesMarginForMarkers(Capacity);
+
+    /// <summary>The free space now. After a write has failed, <see cref="Capacity"/> may be far too high.</summary>
+    public DiskCapacity MeasureNow() => _measure();
+
+    /// <summary>Whether a full disk takes a marker, or the records before it.</summary>
+    public bool TryTakeForMarkers(long bytes) => LeavesMarginForMarkers(_measure()) && CanLend(bytes);
+
     /// <summary>Whether so many bytes of records may be written.</summary>
     public bool TryTake(long bytes) => !_isFull && (Interlocked.Add(ref _allowance, -bytes) >= 0 || Measure(bytes));
 
@@ -94,6 +103,8 @@ internal sealed class DiskSpace
             write();
         }
     }
+
+    private static bool LeavesMarginForMarkers(DiskCapacity disk) => disk.FreeBytes > disk.MarginBytes * 3 / 4;
 
     private bool Measure(long wantedBytes)
     {

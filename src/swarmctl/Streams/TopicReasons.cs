@@ -19,6 +19,9 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
     private readonly Dictionary<(int Broker, int Partition), LogDirPartition> _logs = [];
     private readonly HashSet<int> _responded = [];
 
+    // Whether the broker that described the topic reaches the managers.
+    private bool _isCurrent;
+
     /// <summary>Whether the managers have responded.</summary>
     public bool HasManagers { get; private set; }
 
@@ -41,7 +44,7 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
         {
             reasons.Add($"Topic {_topic.Name} is healthy: each partition has a leader, and all replicas are in sync.");
         }
-        else if (lines.Count == 0 && HasManagers && _topic.Partitions.All(p => p.LeaderId >= 0 && p.ReplicaNodes.All(_responded.Contains)))
+        else if (lines.Count == 0 && _isCurrent && _topic.Partitions.All(p => p.LeaderId >= 0 && p.ReplicaNodes.All(_responded.Contains)))
         {
             reasons.Add($"Each partition of the topic {_topic.Name} has a leader, and all replicas are in sync.");
         }
@@ -58,7 +61,7 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
             try
             {
                 TopicMoves moves = await TopicMoves.ReadAsync(run, _topic.Name!, broker, ct);
-                HasManagers = true;
+                (HasManagers, _isCurrent) = (true, failure.Length == 0);
                 if (failure.Length > 0)
                 {
                     _problems.Add(

@@ -68,6 +68,28 @@ public sealed class Disks_that_are_full_or_fail
 
     [Theory]
     [InlineData(1)]
+    [InlineData(3)]
+    public void Full_ones_end_the_transaction_that_blocks_their_compaction(int n) => SimulatedCluster.ForSeeds(Seeds, n, cluster =>
+    {
+        var keyed = new KeyedPartition(cluster, [.. Enumerable.Range(1, n)]);
+        keyed.BeginTransactionToAbort();
+        cluster.Scheduler.Run(1);
+        foreach (SimulatedDisk disk in cluster.Brokers.Select(static b => b.Disk))
+        {
+            disk.BallastBytes = disk.Capacity.FreeBytes - (disk.Capacity.MarginBytes * 15 / 16);
+        }
+
+        // The coordinator does not know the transaction, so the leader aborts it.
+        cluster.Until(
+            "all replicas are compacted", () => Enumerable.Range(1, n).All(b => keyed.LogAt(b).Compaction.CleanBefore > 0), seconds: 60);
+
+        Assert.All(Enumerable.Range(1, n), broker => Assert.True(cluster.Reports(broker, Kind.DiskFull)));
+        cluster.Heal();
+        keyed.CheckAllReplicas();
+    });
+
+    [Theory]
+    [InlineData(1)]
     [InlineData(2)]
     public void A_failed_one_stops_its_broker_which_reports_that(int failed) => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
     {

@@ -65,6 +65,15 @@ internal sealed class KeyedPartition
         Finish();
     }
 
+    /// <summary>Writes a record in a transaction that stays open, and others after it.</summary>
+    public void BeginTransactionToAbort()
+    {
+        PlanBatch(_producers[1], [(0, -1)], isCommitted: false);
+        Finish();
+        PlanBatch(_producers[0], [(0, 1), (0, 2)], isCommitted: true);
+        Finish();
+    }
+
     public void DeleteAllKeys()
     {
         PlanBatch(_producers[0], [.. Latest.Select(static r => (r.Key, (int?)null))], isCommitted: true);

@@ -154,7 +154,9 @@ internal sealed class LeaderForwarder : IDisposable
             }
             if (view.LeaderId != view.SelfId && view.Find(view.LeaderId) is { } leader)
             {
-                Task replaced = _watch.UntilReplaced(leader.Id);
+                var replacement = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                using CancellationTokenRegistration watching = _watch.UntilReplaced(leader.Id).Register(replacement.SetResult);
+                Task replaced = replacement.Task;
                 if (await ForwardAsync(http, rule, _store.Members.AddressOf(leader), replaced, timeout))
                 {
                     return true;

@@ -18,7 +18,7 @@ internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> i
     private volatile Leaderless? _leaderless = new(time.GetTimestamp(), Start);
 
     private readonly Lock _gate = new();
-    private (ulong Leader, TaskCompletionSource Replaced) _latest = (0, new());
+    private (ulong Leader, CancellationTokenSource Replaced) _latest = (0, new());
 
     /// <summary>
     /// Whether waiting for a leader is futile: there has been none for a while, and too few members are reachable to elect one.
@@ -35,17 +35,18 @@ internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> i
         _ = UntilReplaced(view.LeaderId);
     }
 
-    /// <summary>Completes when another member is known to lead. A leader that is only missed for a moment is not replaced.</summary>
-    public Task UntilReplaced(ulong leader)
+    /// <summary>Cancelled when another member is known to lead. A leader that is only missed for a moment is not replaced.</summary>
+    /// <remarks>Thousands of calls wait for it, and leaving a task's list of continuations would take linear time.</remarks>
+    public CancellationToken UntilReplaced(ulong leader)
     {
         lock (_gate)
         {
             if (members().LeaderId is not 0 and var now && now != _latest.Leader)
             {
-                _latest.Replaced.SetResult();
-                _latest = (now, new(TaskCreationOptions.RunContinuationsAsynchronously));
+                _ = _latest.Replaced.CancelAsync();
+                _latest = (now, new());
             }
-            return leader == _latest.Leader ? _latest.Replaced.Task : Task.CompletedTask;
+            return leader == _latest.Leader ? _latest.Replaced.Token : new(canceled: true);
         }
     }
 

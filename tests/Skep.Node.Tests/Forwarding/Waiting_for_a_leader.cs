@@ -36,13 +36,14 @@ public sealed class Waiting_for_a_leader
     public void Forwarded_calls_end_when_another_leads_and_not_when_the_leader_is_only_missed()
     {
         Observe(leader: 2);
-        Task replaced = _watch.UntilReplaced(2);
+        CancellationToken replaced = _watch.UntilReplaced(2);
         Observe(leader: 0);
         Observe(leader: 2);
-        Assert.False(replaced.IsCompleted);
+        Assert.False(replaced.IsCancellationRequested);
 
         Observe(leader: 3);
-        Assert.Equal((true, true, false), (replaced.IsCompleted, _watch.UntilReplaced(2).IsCompleted, _watch.UntilReplaced(3).IsCompleted));
+        Assert.True(replaced.IsCancellationRequested);
+        Assert.Equal((true, false), (_watch.UntilReplaced(2).IsCancellationRequested, _watch.UntilReplaced(3).IsCancellationRequested));
     }
 
     [Fact]

@@ -15,6 +15,7 @@ internal sealed class BrokerSession : IDisposable
     private const int MaxWaiting = 65_536;
     private const int MaxRecords = 5_000;
     private static readonly TimeSpan MarkerTimeout = TimeSpan.FromSeconds(2);
+    private static readonly WriteOptions MoreFollows = new(WriteFlags.BufferHint);
 
     private readonly StreamsService _managers;
     private readonly Channel<ManagersMessage> _out = Channel.CreateBounded<ManagersMessage>(MaxWaiting);
@@ -295,6 +296,7 @@ internal sealed class BrokerSession : IDisposable
         {
             while (_out.Reader.TryRead(out ManagersMessage? message))
             {
+                to.WriteOptions = _out.Reader.TryPeek(out _) ? MoreFollows : null;
                 await to.WriteAsync(message, _ending.Token);
             }
         }

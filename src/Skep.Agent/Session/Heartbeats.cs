@@ -16,11 +16,12 @@ internal sealed class Heartbeats(
 {
     private const int MaxOthers = 6;
 
-    // Two minutes. Something between the node and its manager may accept data and never deliver it.
-    private const int MaxAttempts = 24;
+    // Something between the node and its manager may accept data and never deliver it.
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
-    private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan RepeatAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MinLateAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxLateAfter = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ProbeTime = TimeSpan.FromSeconds(3);
 
     // A slow leader responds through all managers at about the same time, which is no reason to move.
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(500);
@@ -29,9 +30,17 @@ internal sealed class Heartbeats(
 
     // They stay open, so that a leader that is slow for long does not cause a TLS handshake for each heartbeat.
     private readonly Dictionary<KnownManager, GrpcChannel> _channels = [];
+    private TimeSpan _lateAfter = MinLateAfter;
 
     /// <summary>Whether there is a manager to move to.</summary>
     public bool HasOthers => others().Any();
+
+    /// <summary>
+    /// When a heartbeat is late. It grows with the period, and so with the cluster: after a short pause of the leader, the TLS handshakes
+    /// of thousands of agents with the other managers would make all further heartbeats late.
+    /// </summary>
+    public static TimeSpan LateAfter(TimeSpan period) =>
+        TimeSpan.FromTicks(Math.Clamp((period - ProbeTime - HeadStart).Ticks, MinLateAfter.Ticks, MaxLateAfter.Ticks));
 
     /// <summary>Whether an error is the leader's statement that it does not have the session.</summary>
     public static bool IsUnknownSession(RpcException e) => e.StatusCode is StatusCode.NotFound or StatusCode.InvalidArgument;
@@ -49,17 +58,17 @@ internal sealed class Heartbeats(
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         try
         {
-            for (int attempt = 0; attempt < MaxAttempts; attempt++)
+            for (TimeSpan waited = TimeSpan.Zero; waited < Timeout; waited += _lateAfter + ProbeTime)
             {
                 // Earlier attempts stay open: the manager may need longer than any fixed timeout.
                 _ = CallAsync(request, responded, ending.Token);
-                if (!await WaitAsync(responded.Task, LateAfter, ct))
+                if (!await WaitAsync(responded.Task, _lateAfter, ct))
                 {
                     foreach (KnownManager other in others().Take(MaxOthers).Where(m => probes.GetValueOrDefault(m)?.IsCompleted != false))
                     {
                         probes[other] = ProbeAsync(other, request, found, ending.Token);
                     }
-                    await WaitAsync(Task.WhenAny(responded.Task, found.Task), RepeatAfter - LateAfter, ct);
+                    await WaitAsync(Task.WhenAny(responded.Task, found.Task), ProbeTime, ct);
                 }
                 if (found.Task.IsCompleted && !await WaitAsync(responded.Task, HeadStart, ct))
                 {
@@ -67,10 +76,12 @@ internal sealed class Heartbeats(
                 }
                 if (responded.Task.IsCompleted)
                 {
-                    return await await responded.Task;
+                    HeartbeatResponse response = await await responded.Task;
+                    _lateAfter = LateAfter(response.Period?.ToTimeSpan() ?? TimeSpan.Zero);
+                    return response;
                 }
             }
-            throw new SessionException($"no manager has responded to heartbeats for {(RepeatAfter * MaxAttempts).TotalSeconds} s");
+            throw new SessionException($"no manager has responded to heartbeats for {Timeout.TotalSeconds} s");
         }
         finally
         {

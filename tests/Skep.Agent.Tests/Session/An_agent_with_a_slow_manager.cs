@@ -57,6 +57,14 @@ public sealed class An_agent_with_a_slow_manager : IAsyncLifetime
         Assert.Empty(_frozen.Sessions.All);
     }
 
+    [Theory]
+    [InlineData(0.1, 2)]
+    [InlineData(5.5, 2)]
+    [InlineData(20, 16.5)]
+    [InlineData(3_600, 20)]
+    public void Waits_longer_before_it_tries_the_others_if_its_period_is_long(double period, double wait) =>
+        Assert.Equal(wait, Heartbeats.LateAfter(TimeSpan.FromSeconds(period)).TotalSeconds);
+
     [Fact]
     public async Task Leaves_a_frozen_manager_during_the_registration()
     {

@@ -50,7 +50,7 @@ internal sealed class WantedState(string nodeId)
         }
         if (!old.Listeners.SetEquals(host.Listeners) || !old.Addresses.SequenceEqual(host.Addresses))
         {
-            _dirty.UnionWith(View.LocalTasksOfPort.Keys.Select(static port => new Part(Kind.Port, Port: port)));
+            InvalidatePorts(View.LocalTasksOfPort.Keys);
             _dirty.Add(new(Kind.Routes));
         }
     }

@@ -141,9 +141,11 @@ public sealed class WantedStateTests
     public void A_process_that_listens_on_one_address_of_the_machine_is_reached_there()
     {
         WantedState state = State(Port(Web)).With(Process(2, Web));
+        state.TakeChangedPorts();
 
         state.SetHost(Host((new(80, IsUdp: false), Sample.Path.Address)));
 
+        Assert.Equal([Web], state.TakeChangedPorts());
         Assert.Equal([$"{Sample.Path.Address} . 80"], state.With().Values("tcp_tasks4"));
         Assert.Equal([new(Sample.Path.Address, 80)], new PortPlan(state.View, Web).RelayBackends);
     }

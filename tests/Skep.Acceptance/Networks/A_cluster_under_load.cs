@@ -237,7 +237,7 @@ public sealed class A_cluster_under_load(A_cluster_under_load.Fixture fixture) :
         await WorksAsync();
         foreach (LanNode node in _c.Nodes)
         {
-            (await _c.Outside.Network.ReachesAsync(node.Address, 8081, [process.Id])).AllFrom(_c.Outside.Address);
+            await _c.Outside.Network.ReachesAsync(node.Address, 8081, [process.Id], seenAs: _c.Outside.Address);
         }
         await _c.Outside.Network.ReachesAsync(_c[1].Machine.Address6, Published, _web);
         await _c.Outside.Network.ReachesAsync(_c[2].Machine.Address6, Published, _web[0]);

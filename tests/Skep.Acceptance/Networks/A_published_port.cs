@@ -16,8 +16,8 @@ public sealed class A_published_port(SharedLan.Fixture shared)
         (LanCluster c, _, LanTask[] api, _, _) = await shared.ServicesAsync();
         foreach (LanNode node in c.Nodes)
         {
-            (await c.Outside.Network.ReachesAsync(node.Address, ApiPort, api)).AllFrom(c.Outside.Address);
-            (await c.Outside.Network.ReachesAsync(node.Machine.Address6, ApiPort, api)).AllFrom(c.Outside.Address6);
+            await c.Outside.Network.IsSeenAsAsync(c.Outside.Address, node.Address, ApiPort, api);
+            await c.Outside.Network.IsSeenAsAsync(c.Outside.Address6, node.Machine.Address6, ApiPort, api);
         }
 
         // The client's MTU is larger than the tunnel's.
@@ -51,7 +51,7 @@ public sealed class A_published_port(SharedLan.Fixture shared)
         LanTask task = (await c.StartEchoAsync("plain", 1, [c[3].Only, .. Reachability.Publish(8081)]))[0];
         foreach (LanNode node in c.Nodes)
         {
-            (await c.Outside.Network.ReachesAsync(node.Address, 8081, task)).AllFrom(c.Outside.Address);
+            await c.Outside.Network.IsSeenAsAsync(c.Outside.Address, node.Address, 8081, task);
             await node.Machine.Network.ReachesAsync(c[1].Address, 8081, task);
             await task.Network.ReachesAsync(node.Address, 8081, task);
 
@@ -83,8 +83,8 @@ public sealed class A_published_port(SharedLan.Fixture shared)
         {
             foreach (SocketType type in Reachability.Protocols)
             {
-                (await c.Outside.Network.ReachesAsync(node.Address, port, [task.Id], type))
-                    .AllFrom(seesClient ? c.Outside.Address : IPAddress.Loopback);
+                await c.Outside.Network.ReachesAsync(
+                    node.Address, port, [task.Id], type, seenAs: seesClient ? c.Outside.Address : IPAddress.Loopback);
                 await node.Machine.Network.ReachesAsync(c[3].Address, port, [task.Id], type);
             }
         }
@@ -100,7 +100,7 @@ public sealed class A_published_port(SharedLan.Fixture shared)
             "local", 2, ["--replicas-max-per-node=1", c[1].Not, "--label", "skep.ingress=local", .. Reachability.Publish(8084)]);
         foreach (LanTask task in tasks)
         {
-            (await c.Outside.Network.ReachesAsync(task.Node.Address, 8084, task)).AllFrom(c.Outside.Address);
+            await c.Outside.Network.IsSeenAsAsync(c.Outside.Address, task.Node.Address, 8084, task);
         }
         await c.Outside.Network.CannotReachAsync(c[1].Address, 8084);
 

@@ -71,7 +71,7 @@ public sealed class Networks_during_a_leader_change(Networks_during_a_leader_cha
 
         Task ReachAsync(IEnumerable<LanNode> nodes, LanTask[] tasks) => Task.WhenAll(nodes.Select(async node =>
         {
-            (await c.Outside.Network.ReachesAsync(node.Address, published, tasks)).AllFrom(c.Outside.Address);
+            await c.Outside.Network.IsSeenAsAsync(c.Outside.Address, node.Address, published, tasks);
             foreach (LanTask client in tasks.Where(t => t.Node == node))
             {
                 await client.ResolvesAsync(service, vip);

@@ -24,7 +24,7 @@ public sealed class Nodes_with_only_IPv6_between_them
             await web[0].Network.TransfersAsync(web[1].AddressOn("front", ipv6), EchoServer.Port);
         }
         Assert.Equal(web[1].Id, (await web[0].CallAsync($"web.{web[1].Task.Slot}.{web[1].Id}")).TaskId);
-        (await c.Outside.Network.ReachesAsync(c[1].Machine.Address6, 8080, web)).AllFrom(c.Outside.Address6);
+        await c.Outside.Network.IsSeenAsAsync(c.Outside.Address6, c[1].Machine.Address6, 8080, web);
         Assert.Equal("1330\n", (await web[0].RunAsync("cat /sys/class/net/eth0/mtu")).Ok);
         Assert.Contains("dstport 4790", await c[1].Machine.RunAsync("ip -details link show type vxlan"), StringComparison.Ordinal);
     }

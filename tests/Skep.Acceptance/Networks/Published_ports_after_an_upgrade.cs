@@ -26,11 +26,11 @@ public sealed class Published_ports_after_an_upgrade
         await c.Skep.OkAsync("service", "update", "earlier", "--env-add", "LEVEL=debug");
         task = (await c.TasksAsync("earlier", 1, t => t.Id != task.Id))[0];
         LanTask later = (await c.StartEchoAsync("later", 1, [c[2].Only, .. Reachability.Publish(8081)]))[0];
-        (await c.Outside.Network.ReachesAsync(c[1].Address, 8081, later)).AllFrom(c.Outside.Address);
+        await c.Outside.Network.IsSeenAsAsync(c.Outside.Address, c[1].Address, 8081, later);
         await c.Outside.Network.ReachesAsync(c[2].Address, 8080, task);
         await c.Outside.Network.CannotReachAsync(c[1].Address, 8080);
 
         await c.Skep.OkAsync("service", "update", "earlier", "--label-add", "skep.ingress=cluster");
-        (await c.Outside.Network.ReachesAsync(c[1].Address, 8080, task)).AllFrom(c.Outside.Address);
+        await c.Outside.Network.IsSeenAsAsync(c.Outside.Address, c[1].Address, 8080, task);
     }
 }

@@ -23,7 +23,8 @@ internal static class Reachability
     /// node learns of a change later than the test.
     /// </summary>
     public static async Task<IReadOnlyList<Echo>> ReachesAsync(
-        this NetworkStack from, IPAddress address, int port, IEnumerable<string> tasks, SocketType type = SocketType.Stream)
+        this NetworkStack from, IPAddress address, int port, IEnumerable<string> tasks, SocketType type = SocketType.Stream,
+        IPAddress? seenAs = null)
     {
         HashSet<string> expected = [.. tasks];
         List<Echo> responses = [];
@@ -37,7 +38,8 @@ internal static class Reachability
                 {
                     responses.Add(await from.EchoAsync(address, port, type, Probe));
                 }
-                return expected.SetEquals(responses.Select(static e => e.TaskId));
+                return expected.SetEquals(responses.Select(static e => e.TaskId))
+                    && (seenAs is null || responses.TrueForAll(e => e.Peer.Equals(seenAs)));
             },
             () => Task.FromResult(string.Join('\n', responses.Distinct())));
         return responses;
@@ -50,6 +52,16 @@ internal static class Reachability
         .. await from.ReachesAsync(address, port, tasks.Select(static t => t.Id), SocketType.Stream),
         .. await from.ReachesAsync(address, port, tasks.Select(static t => t.Id), SocketType.Dgram),
     ];
+
+    /// <summary>The same, until the tasks also see the client's address. A new port is relayed until the kernel has its rules.</summary>
+    public static async Task IsSeenAsAsync(
+        this NetworkStack from, IPAddress client, IPAddress address, int port, params IReadOnlyList<LanTask> tasks)
+    {
+        foreach (SocketType type in Protocols)
+        {
+            await from.ReachesAsync(address, port, tasks.Select(static t => t.Id), type, client);
+        }
+    }
 
     /// <summary>Asserts that neither TCP nor UDP gets a response. Show first that another client gets one.</summary>
     public static Task CannotReachAsync(this NetworkStack from, IPAddress address, int port) => Task.WhenAll(Protocols.Select(async type =>

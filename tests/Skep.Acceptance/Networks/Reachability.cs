@@ -42,6 +42,11 @@ internal static class Reachability
                     && (seenAs is null || responses.TrueForAll(e => e.Peer.Equals(seenAs)));
             },
             () => Task.FromResult(string.Join('\n', responses.Distinct())));
+        if (seenAs is not null)
+        {
+            // Once the rules are in place, no connection may lose the address.
+            (await from.ReachesAsync(address, port, expected, type)).AllFrom(seenAs);
+        }
         return responses;
     }
 

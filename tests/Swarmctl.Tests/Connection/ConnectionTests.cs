@@ -83,13 +83,16 @@ public sealed class ConnectionTests : IAsyncDisposable
         await _manager.StartAsync();
         using var connection = new ControlConnection(_manager.Socket, static _ => { });
         using AsyncClientStreamingCall<PackagePiece, PackageDescription> call = new Packages.PackagesClient(connection.Invoker).Keep();
-        await Assert.ThrowsAsync<RpcException>(async () =>
+        Exception? failure = await Record.ExceptionAsync(async () =>
         {
             for (int i = 0; i < 1000; i++)
             {
                 await call.RequestStream.WriteAsync(new() { Data = Google.Protobuf.ByteString.CopyFrom(new byte[1 << 20]) });
             }
         });
+
+        // A write that is in progress when the status arrives is canceled; a later one throws the status.
+        Assert.True(failure is CallEndedException or RpcException, $"the writes ended with: {failure}");
         Assert.Equal(StatusCode.Unimplemented, (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).StatusCode);
     }
 

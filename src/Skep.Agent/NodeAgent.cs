@@ -32,7 +32,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
     private static readonly TimeSpan DescribePeriod = TimeSpan.FromSeconds(20);
 
     private readonly NodeDescriber _describer = new(executor, options);
-    private readonly StatusReports _reports = new();
+    private readonly StatusReports _reports = new(options.Time);
     private readonly HealthReports _health = new(options.Time);
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SemaphoreSlim _refresh = new(0, 1);

@@ -19,7 +19,7 @@ internal sealed class SimulatedMachine(int number, Action<SwarmTask> onArrival)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TaskState> _states = [];
 
-    public StatusReports Reports { get; } = new();
+    public StatusReports Reports { get; } = new(TimeProvider.System);
 
     public NodeDescription Describe(NodeTLSInfo tls) => new()
     {
@@ -29,7 +29,12 @@ internal sealed class SimulatedMachine(int number, Action<SwarmTask> onArrival)
         Engine = new()
         {
             EngineVersion = "simulated",
-            Labels = { [SkepMark.EngineLabel] = SkepMark.Version, ["zone"] = $"zone-{number % Zones}" },
+            Labels =
+            {
+                [SkepMark.EngineLabel] = SkepMark.Version,
+                [DataPathLabels.Endpoint] = $"198.18.{number / 250}.{1 + (number % 250)}:4789",
+                ["zone"] = $"zone-{number % Zones}",
+            },
         },
         TlsInfo = tls,
     };

@@ -191,7 +191,7 @@ internal sealed class Worker : IAsyncDisposable
         }
 
         // Runs before the task advances, so statuses are queued in order and the last one wins.
-        _reports.Put(task.Id, status);
+        _reports.Put(task.Id, status, IsInterim(status, task));
         if (status.State != before)
         {
             Task stored = _store.PutStatusAsync(task.Id, status, CancellationToken.None).AsTask();
@@ -278,6 +278,9 @@ internal sealed class Worker : IAsyncDisposable
     private string? WhyWait(SwarmTask task) =>
         VolumeWriters.WhyWait(task, _managers.Select(static m => m.Value.Current).Concat(_removing.Select(static r => r.Value)));
 
+    private static bool IsInterim(TaskStatus status, SwarmTask task) =>
+        status.State < TaskState.Running && status.State < task.DesiredState;
+
     private async ValueTask OnMovedAsync(TaskManager manager, TaskStatus status)
     {
         string id = manager.Current.Id;
@@ -288,7 +291,7 @@ internal sealed class Worker : IAsyncDisposable
             Run(() => release);
         }
 
-        _reports.Put(id, status);
+        _reports.Put(id, status, IsInterim(status, manager.Current));
         if (status.State > TaskState.Running)
         {
             Displays.Close(id);

@@ -3,6 +3,7 @@ namespace Skep.Manager.Scheduling;
 /// <summary>
 /// Waits for a quiet period so that one round covers many changes, up to a maximum delay (50 ms and 1 s: moby/swarmkit
 /// manager/scheduler/scheduler.go). The maximum is shorter while rounds are cheap, so that a steady stream of tasks is not delayed by 1 s.
+/// An idle scheduler does not wait at all.
 /// </summary>
 internal sealed class Debounce(TimeProvider time)
 {
@@ -16,6 +17,7 @@ internal sealed class Debounce(TimeProvider time)
 
     private long _first;
     private long _last;
+    private long? _decidedAt;
 
     /// <summary>Whether something waits for the next round.</summary>
     public bool IsPending { get; private set; }
@@ -28,6 +30,10 @@ internal sealed class Debounce(TimeProvider time)
     {
         get
         {
+            if (Unplaced == 0)
+            {
+                return _decidedAt is { } decided ? Gap - time.GetElapsedTime(decided) : TimeSpan.Zero;
+            }
             TimeSpan quiet = Gap - time.GetElapsedTime(_last);
             TimeSpan wait = Gap + (WaitPerUnplaced * Unplaced);
             TimeSpan bound = (wait < MaxWait ? wait : MaxWait) - time.GetElapsedTime(_first);
@@ -45,6 +51,9 @@ internal sealed class Debounce(TimeProvider time)
             IsPending = true;
         }
     }
+
+    /// <summary>Records a round that had tasks to place.</summary>
+    public void NoteWork() => _decidedAt = time.GetTimestamp();
 
     /// <summary>Records the start of a round.</summary>
     public void Clear() => IsPending = false;

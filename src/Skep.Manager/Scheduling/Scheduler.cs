@@ -73,10 +73,11 @@ internal sealed partial class Scheduler(
         TimeSpan? retryAt = core is { HasDeferred: true, Waiting: > 0 } ? Now + RetryDeferredAfter : null;
         while (true)
         {
+            TimeSpan began = Now;
             while (commits.TryRead(out StoreCommit? commit))
             {
                 Note(core, adopter, commit.Changes.Where(change => !returning.Delay(change, core.Waiting > 0, Now)), debounce);
-                if (debounce.IsPending && debounce.Left <= TimeSpan.Zero)
+                if (debounce.IsPending && debounce.Left <= TimeSpan.Zero && Now - began >= Debounce.Gap)
                 {
                     break;
                 }
@@ -145,8 +146,10 @@ internal sealed partial class Scheduler(
         }
         if (core.Waiting == 0)
         {
+            debounce.Unplaced = 0;
             return;
         }
+        debounce.NoteWork();
         long started = Time.GetTimestamp();
         List<Decision> decisions;
         lock (shared.Gate)

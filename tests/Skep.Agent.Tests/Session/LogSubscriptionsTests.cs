@@ -27,7 +27,8 @@ public sealed class LogSubscriptionsTests : IAsyncLifetime
         _endpoints = new(
             new() { Directory = _directory, NodeId = () => "n1" }, () => false, new(), () => null, new Random(1), NullLogger.Instance);
         _worker = new Worker(
-            _store, new CompositeExecutor([]), new(), _displays, _endpoints, () => null, TimeProvider.System, NullLogger.Instance);
+            _store, new CompositeExecutor([]), new(TimeProvider.System), _displays, _endpoints, () => null, TimeProvider.System,
+            NullLogger.Instance);
         return ValueTask.CompletedTask;
     }
 

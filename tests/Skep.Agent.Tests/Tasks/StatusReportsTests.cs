@@ -1,13 +1,35 @@
 using Docker.Swarmkit.V1;
+using Microsoft.Extensions.Time.Testing;
 using Skep.Agent.Tasks;
 
 namespace Skep.Agent.Tests.Tasks;
 
 public sealed class StatusReportsTests
 {
-    private readonly StatusReports _reports = new();
+    private readonly FakeTimeProvider _time = new();
+    private readonly StatusReports _reports;
+
+    public StatusReportsTests() => _reports = new(_time);
 
     private static TaskStatus At(TaskState state) => new() { State = state };
+
+    [Fact]
+    public async Task Interim_states_are_reported_only_if_the_task_takes_longer_than_100_ms()
+    {
+        _reports.Put("quick", At(TaskState.Starting), isInterim: true);
+        _reports.Put("slow", At(TaskState.Accepted), isInterim: true);
+        Task<IReadOnlyList<KeyValuePair<string, TaskStatus>>> next = _reports.NextBatchAsync(CancellationToken.None);
+        _time.Advance(TimeSpan.FromMilliseconds(60));
+        _reports.Put("slow", At(TaskState.Preparing), isInterim: true);
+        _reports.Put("quick", At(TaskState.Running));
+        Assert.Equal(TaskState.Running, Assert.Single(await next).Value.State);
+        _reports.Acknowledge(await next);
+
+        next = _reports.NextBatchAsync(CancellationToken.None);
+        Assert.False(next.IsCompleted);
+        _time.Advance(TimeSpan.FromMilliseconds(45));
+        Assert.Equal(TaskState.Preparing, Assert.Single(await next).Value.State);
+    }
 
     [Fact]
     public async Task A_status_stays_until_it_is_acknowledged()

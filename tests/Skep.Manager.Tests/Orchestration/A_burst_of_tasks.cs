@@ -37,6 +37,19 @@ public sealed class A_burst_of_tasks
     }
 
     [Fact]
+    public void Of_global_services_is_queued_too()
+    {
+        var manager = new LittleManager(nodes: 100, 1) { HasScheduler = true };
+        for (int service = 0; service < 30; service++)
+        {
+            manager.Create(static s => s.Global = new(), $"s{service}");
+        }
+        Assert.InRange(Count(manager, static _ => true), 1, Window);
+
+        manager.RunUntil(() => Count(manager, static s => s == TaskState.Running) == 3_000, "all run", withinSeconds: 5);
+    }
+
+    [Fact]
     public void Is_overtaken_by_a_small_service_and_by_a_restart()
     {
         _manager.Create();

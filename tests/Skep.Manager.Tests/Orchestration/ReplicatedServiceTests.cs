@@ -15,12 +15,19 @@ public sealed class ReplicatedServiceTests
         Assert.Equal([1, 2, 3], tasks.Select(t => t.Slot));
         SwarmTask task = tasks[0];
         Assert.Equal(TaskState.Running, task.DesiredState);
-        Assert.Equal(TaskState.New, task.Status.State);
-        Assert.Equal("created", task.Status.Message);
+        Assert.Equal(TaskState.Pending, task.Status.State);
+        Assert.Equal("pending task scheduling", task.Status.Message);
         Assert.Equal("web", task.ServiceAnnotations.Name);
         Assert.Equal(_manager.Service().Spec.Task, task.Spec);
         Assert.Equal(_manager.Service().SpecVersion, task.SpecVersion);
         Assert.Equal("", task.NodeId);
+    }
+
+    [Fact]
+    public void A_task_with_a_network_is_new_until_it_has_an_address()
+    {
+        _manager.Create(static spec => spec.Task.Networks.Add(new NetworkAttachmentConfig { Target = "net" }));
+        Assert.Equal((TaskState.New, "created"), (_manager.Tasks()[0].Status.State, _manager.Tasks()[0].Status.Message));
     }
 
     [Fact]

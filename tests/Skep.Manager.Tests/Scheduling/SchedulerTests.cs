@@ -98,6 +98,17 @@ public sealed class SchedulerTests : IAsyncDisposable
         Assert.True(placed.Status.Timestamp.ToDateTimeOffset() - returned >= ReturningNodes.MaxDelay);
     }
 
+    [Fact]
+    public void A_change_does_not_wait_if_the_scheduler_is_idle()
+    {
+        var debounce = new Debounce(_time);
+        debounce.NoteWork();
+        _time.Advance(Debounce.Gap);
+        debounce.Touch();
+
+        Assert.Equal(TimeSpan.Zero, debounce.Left);
+    }
+
     [Theory]
     [InlineData(0, 50)]
     [InlineData(100, 100)]
@@ -106,6 +117,7 @@ public sealed class SchedulerTests : IAsyncDisposable
     {
         var debounce = new Debounce(_time) { Unplaced = unplaced };
         TimeSpan waited = TimeSpan.Zero;
+        debounce.NoteWork();
         debounce.Touch();
         while (debounce.Left > TimeSpan.Zero)
         {

@@ -1,5 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 
 namespace Skep.Manager.Orchestration;
@@ -46,13 +48,26 @@ internal static class PlanWriter
                 tx.Update(task);
             }
         }
-        if (step.Create.Count > 0 && tx.Get<Service>(step.ServiceId) is not null)
+        if (step.Create.Count > 0 && tx.Get<Service>(step.ServiceId) is { } service)
         {
             foreach (SwarmTask task in step.Create)
             {
                 task.DesiredState = IsHeld(tx, task, task.DesiredState) ? TaskState.Ready : task.DesiredState;
+                SkipAllocation(task, service);
                 tx.Create(task);
             }
+        }
+    }
+
+    // Saves the allocator's write if it has nothing to allocate. The holds of volumes recognize a task that has not started by NEW.
+    private static void SkipAllocation(SwarmTask task, Service service)
+    {
+        if (task.Spec.Networks.Count == 0 && !SpecReferences.NetworksOf(service.Spec).Any() && !LocalVolumes.MountsAny(task.Spec)
+            && task.Endpoint?.Spec is null or { Ports.Count: 0 } && service.Endpoint is null or { Ports.Count: 0, VirtualIps.Count: 0 }
+            && Equals(task.Endpoint?.Spec ?? new(), service.Endpoint?.Spec ?? new()))
+        {
+            task.Endpoint = service.Endpoint;
+            (task.Status.State, task.Status.Message) = (TaskState.Pending, Allocation.TaskAllocation.Message);
         }
     }
 

@@ -35,7 +35,7 @@ internal sealed class ServicePlan
     /// <summary>When to plan again even if nothing changes, or null.</summary>
     public DateTimeOffset? WakeAt { get; private set; }
 
-    /// <summary>Limits the slots that the plan adds. Replacements and the tasks of global services count, but never wait.</summary>
+    /// <summary>Limits the slots that the plan adds. Replacements and the tasks of global jobs count, but never wait.</summary>
     public TaskBudget Budget { get; init; } = TaskBudget.Unlimited;
 
     /// <summary>How many slots are left for a later plan.</summary>

@@ -10,6 +10,7 @@ internal static class GlobalServices
         Dictionary<SlotKey, Slot> slots = Slot.Group(plan.Snapshot.Tasks, static t => SlotKey.OnNode(t.NodeId));
         var eligibility = NodeEligibility.Of(plan);
         var filled = new List<Slot>();
+        var empty = new List<Slot>();
         var started = new List<Slot>();
         foreach (Node node in plan.Snapshot.Nodes.OrderBy(static n => n.Id, StringComparer.Ordinal))
         {
@@ -23,15 +24,24 @@ internal static class GlobalServices
                 slots[key] = slot = new(key);
             }
             started.Add(slot);
-            if (NodeEligibility.TakesNew(node) && !TaskFacts.IsUnreachable(node))
+            if (!NodeEligibility.TakesNew(node) || TaskFacts.IsUnreachable(node))
             {
-                Fill(plan, slot);
+                AbandonEnded(plan, slot);
+            }
+            else if (FilledSlots.Filling(plan, slot).Count > 0)
+            {
+                RestartSupervisor.Restart(plan, slot);
                 filled.Add(slot);
             }
             else
             {
-                AbandonEnded(plan, slot);
+                empty.Add(slot);
             }
+        }
+        foreach (Slot slot in empty.Take(plan.Admit((ulong)empty.Count)))
+        {
+            plan.Create(slot, RestartSupervisor.HasBlockingTask(plan, slot) ? TaskState.Ready : TaskState.Running);
+            filled.Add(slot);
         }
         ShutDownElsewhere(plan, slots.Values.Except(started));
         UpdateSupervisor.Update(plan, slots, filled);
@@ -41,18 +51,6 @@ internal static class GlobalServices
             RestartSupervisor.Start(plan, slot);
         }
         plan.Memory.Prune(slots);
-    }
-
-    private static void Fill(ServicePlan plan, Slot slot)
-    {
-        if (FilledSlots.Filling(plan, slot).Count > 0)
-        {
-            RestartSupervisor.Restart(plan, slot);
-        }
-        else
-        {
-            plan.Create(slot, RestartSupervisor.HasBlockingTask(plan, slot) ? TaskState.Ready : TaskState.Running);
-        }
     }
 
     // A node that is paused or down accepts no new tasks, so a task that has ended there gets no successor until it does.

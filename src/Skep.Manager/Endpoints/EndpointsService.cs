@@ -9,7 +9,11 @@ namespace Skep.Manager.Endpoints;
 public sealed class EndpointsService(EndpointHub hub, TimeProvider time) : V1.Endpoints.EndpointsBase
 {
     // Across all watchers, so that constant changes in a large cluster leave the leader time for heartbeats.
-    private const int MaxUpdatesPerSecond = 20_000;
+    private const int MaxUpdatesPerSecond = 1_000;
+    private const int UnpacedWatchers = 20;
+
+    // Well below the timeout of a withdrawal, which waits for the next update.
+    private const int MaxPauseMs = 2_000;
 
     public override async Task Watch(
         IAsyncStreamReader<EndpointAck> requestStream, IServerStreamWriter<EndpointUpdate> responseStream, ServerCallContext context)
@@ -63,7 +67,8 @@ public sealed class EndpointsService(EndpointHub hub, TimeProvider time) : V1.En
             }
 
             // The pause follows an update, so the first change after a quiet period is sent at once.
-            await Task.Delay(TimeSpan.FromMilliseconds(hub.WatcherCount * 1000L / MaxUpdatesPerSecond), time, ct);
+            long pauseMs = (hub.WatcherCount - UnpacedWatchers) * 1000L / MaxUpdatesPerSecond;
+            await Task.Delay(TimeSpan.FromMilliseconds(Math.Clamp(pauseMs, 0, MaxPauseMs)), time, ct);
         }
     }
 }

@@ -25,6 +25,9 @@ public sealed partial class ServiceGroupMembers(
     /// <summary>How long the service groups are watched after the managers' leader changes, because they hold elections too.</summary>
     private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(3);
 
+    /// <summary>How long the groups are polled quickly after the managers change. A new member needs several steps in each.</summary>
+    private static readonly TimeSpan JoinTime = TimeSpan.FromMilliseconds(300);
+
     private static readonly TimeSpan CatchUpPace = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LeadersPace = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RestPace = TimeSpan.FromSeconds(1);
@@ -33,6 +36,7 @@ public sealed partial class ServiceGroupMembers(
     private readonly Dictionary<ServiceGroup, Progress> _progress = [];
 
     private (ulong Leader, long Since) _managersLeader;
+    private (int Count, long Since) _voters;
 
     private bool IsElecting => Time.GetElapsedTime(_managersLeader.Since) < ElectionTime;
 
@@ -45,6 +49,7 @@ public sealed partial class ServiceGroupMembers(
             {
                 _managersLeader = (seen.LeaderId, Time.GetTimestamp());
             }
+            _voters = seen.Voters.Count() == _voters.Count ? _voters : (seen.Voters.Count(), Time.GetTimestamp());
             (ServiceGroup Service, MembersView View)[] groups = [.. services.Open.Select(static s => (s, s.Members.View))];
 
             // A single manager has nothing to do until another joins.
@@ -62,6 +67,7 @@ public sealed partial class ServiceGroupMembers(
     private async Task WaitAsync(MembersView seen, (ServiceGroup Service, MembersView View)[] groups, CancellationToken ct)
     {
         TimeSpan pace = IsElecting && !seen.IsLeading && groups.Any(static g => g.View.IsLeading) ? CatchUpPace
+            : seen.IsLeading && Time.GetElapsedTime(_voters.Since) < JoinTime ? CatchUpPace
             : groups.Any(g => IsBusy(g.Service)) ? LeadersPace
             : RestPace;
         using var woken = CancellationTokenSource.CreateLinkedTokenSource(ct);

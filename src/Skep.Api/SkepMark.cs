@@ -29,6 +29,9 @@ public static class SkepMark
         return headers.Any(h => h.Key == Header && !h.IsBinary && h.Value.Length > 0);
     }
 
+    /// <summary>The version of a node in the store; null if it does not run Skep.</summary>
+    public static string? VersionOf(Node node) => node.Description?.Engine?.Labels.GetValueOrDefault(EngineLabel);
+
     /// <summary>Whether a node in the store runs Skep.</summary>
     public static bool IsOn(Node node)
     {

@@ -125,7 +125,7 @@ public sealed class ManagerParts : IAsyncDisposable
         Jobs = new JobsService(store, time);
         Moves = new MovesService(store, fleet, time, logs.CreateLogger<MovesService>());
         Nodes = dispatcher;
-        Dispatcher = new DispatcherService(dispatcher, transport.AddressSeenBy);
+        Dispatcher = new DispatcherService(dispatcher, transport.AddressSeenBy) { Guard = transport.Sessions };
         Endpoints = new EndpointsService(EndpointTable, time);
         LogBroker = new LogBrokerService(hub);
         Logs = new LogsService(hub);
@@ -150,6 +150,7 @@ public sealed class ManagerParts : IAsyncDisposable
         _always =
         [
             history,
+            dispatcher.Feeds,
             .. Images.Loops,
             new RemovedNodeStreams(store, transport.Streams, time, logs.CreateLogger<RemovedNodeStreams>()),
             new ServiceGroupMembers(store, members, services, time, logs.CreateLogger<ServiceGroupMembers>()),

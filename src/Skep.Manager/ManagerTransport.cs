@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Grpc.Core;
 using Skep.Identity.Authorization;
+using Skep.Manager.Dispatch;
 using Skep.Manager.Membership;
 
 namespace Skep.Manager;
@@ -11,4 +12,8 @@ namespace Skep.Manager;
 /// <param name="AddressSeenBy">The host:port at which a caller reaches this manager: the advertised one, or its connection's.</param>
 /// <param name="BytesOf">The raw bytes of a call, after the messages that have been read.</param>
 public sealed record ManagerTransport(
-    ActiveStreams Streams, ReachMember Reach, Func<ServerCallContext, string> AddressSeenBy, Func<ServerCallContext, IDuplexPipe> BytesOf);
+    ActiveStreams Streams, ReachMember Reach, Func<ServerCallContext, string> AddressSeenBy, Func<ServerCallContext, IDuplexPipe> BytesOf)
+{
+    /// <summary>Checks agents' sessions at the leader.</summary>
+    public SessionGuard? Sessions { get; init; }
+}

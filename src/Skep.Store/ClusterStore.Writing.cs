@@ -101,7 +101,7 @@ public sealed partial class ClusterStore
             try
             {
                 ulong term = _proposer is null ? 0 : await _proposer.BeginAsync();
-                var group = new CommitGroup(_tables, Version);
+                var group = new CommitGroup(_tables, Version, Format);
                 Run(first, group);
                 while (group is { Transactions.Count: > 0, IsFull: false } && writes.Count < MaxWritesPerGroup
                     && Dequeue(stopIfEmpty: false) is { } next)
@@ -150,7 +150,7 @@ public sealed partial class ClusterStore
     {
         if (_proposer is null || transactions.Count == 0)
         {
-            transactions.ForEach(t => Apply(Version + 1, t.Changes.Actions, t.Changes.SizeBytes, isDecoded: false));
+            transactions.ForEach(t => Apply(Version + 1, t.Changes, t.Changes.SizeBytes));
             return Version;
         }
         _proposed = new(transactions);

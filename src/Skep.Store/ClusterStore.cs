@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Skep.Api;
+using Skep.Store.Format;
 using Skep.Store.Tables;
 using Skep.Store.Transactions;
 using Skep.Store.Watching;
@@ -21,6 +22,7 @@ public sealed partial class ClusterStore : IDisposable
     /// <summary>The most bytes a transaction may take in the log (SwarmKit's MaxTransactionBytes).</summary>
     public const int MaxTransactionBytes = 1536 * 1024;
 
+    private const int ObjectOverheadBytes = 1024;
     private const int KeptCommits = 2_000;
     private const long KeptBytes = 64 * 1024 * 1024;
 
@@ -32,6 +34,7 @@ public sealed partial class ClusterStore : IDisposable
     // Transactions are built under the read lock. Reads may be nested.
     private readonly ReaderWriterLockSlim _gate = new(LockRecursionPolicy.SupportsRecursion);
     private ulong _version;
+    private volatile int _format = StoreFormat.Original;
     private volatile MembershipIndex _membership = new();
 
     /// <summary>An empty store.</summary>
@@ -43,6 +46,9 @@ public sealed partial class ClusterStore : IDisposable
 
     /// <summary>The index of the newest transaction that was applied.</summary>
     public ulong Version => Volatile.Read(ref _version);
+
+    /// <summary>The <see cref="StoreFormat"/> of new entries and snapshots: the highest one that was applied.</summary>
+    public int Format => _format;
 
     /// <summary>The cluster object and the nodes' roles as committed. Reading them takes no lock.</summary>
     public MembershipIndex Membership => _membership;
@@ -128,24 +134,19 @@ public sealed partial class ClusterStore : IDisposable
     {
         // The writer's own transaction is already available as objects, and is recognized by its bytes. Only others are decoded: after a
         // restart, from the leader, or one that was committed after its writer gave up.
-        IReadOnlyList<StoreAction>? actions = null;
         if (_proposed is { Count: > 0 } own && transaction.SequenceEqual(own.Peek().Entry))
         {
-            actions = own.Dequeue().Changes.Actions;
+            Apply(index, own.Dequeue().Changes, transaction.Length);
+            return;
         }
-        bool isDecoded = actions is null;
-        if (actions is null)
+        try
         {
-            try
-            {
-                actions = InternalRaftRequest.Parser.ParseFrom(transaction).Action;
-            }
-            catch (InvalidProtocolBufferException e)
-            {
-                throw new InvalidDataException($"log entry {index} is not a valid store transaction: {e.Message}", e);
-            }
+            Apply(index, StoreFormat.Decode(transaction), StoreFormat.Of(transaction), transaction.Length, isDecoded: true);
         }
-        Apply(index, actions, transaction.Length, isDecoded);
+        catch (InvalidProtocolBufferException e)
+        {
+            throw new InvalidDataException($"log entry {index} is not a valid store transaction: {e.Message}", e);
+        }
     }
 
     /// <summary>The whole state, as the log's snapshots carry it. Objects are shared, not copied.</summary>
@@ -176,11 +177,19 @@ public sealed partial class ClusterStore : IDisposable
     }
 
     /// <summary>Replaces the whole state. Every subscription ends as if it had lagged.</summary>
-    public void Restore(ulong index, Snapshot snapshot)
+    public void Restore(ulong index, Snapshot snapshot) => Restore(index, ObjectsOf(snapshot), StoreFormat.Original);
+
+    /// <summary>The objects of a snapshot. Tasks come last, after the objects with which they share parts.</summary>
+    internal static IEnumerable<IStoreObject> ObjectsOf(Snapshot snapshot)
     {
         StoreSnapshot s = snapshot.Store ?? new();
         IEnumerable<IStoreObject>[] all =
-            [s.Nodes, s.Services, s.Tasks, s.Networks, s.Clusters, s.Secrets, s.Configs, s.Resources, s.Extensions, s.Volumes];
+            [s.Nodes, s.Services, s.Networks, s.Clusters, s.Secrets, s.Configs, s.Resources, s.Extensions, s.Volumes, s.Tasks];
+        return all.SelectMany(static objects => objects);
+    }
+
+    internal void Restore(ulong index, IEnumerable<IStoreObject> objects, int format)
+    {
         var membership = new MembershipIndex();
         _gate.EnterWriteLock();
         try
@@ -188,16 +197,17 @@ public sealed partial class ClusterStore : IDisposable
             foreach (ITable table in _tables.All)
             {
                 table.Clear();
-                foreach (IStoreObject o in all[(int)table.Kind])
-                {
-                    if (o is SwarmTask task)
-                    {
-                        TaskSharing.Share(task, _tables);
-                    }
-                    table.Put(o);
-                    membership.Note(o, isRemoved: false);
-                }
             }
+            foreach (IStoreObject o in objects)
+            {
+                if (o is SwarmTask task)
+                {
+                    TaskSharing.Share(task, _tables);
+                }
+                _tables[StoreActions.KindOf(o)].Put(o);
+                membership.Note(o, isRemoved: false);
+            }
+            _format = format;
             _membership = membership;
             Volatile.Write(ref _version, index);
             _hub.Reset(index);
@@ -210,24 +220,33 @@ public sealed partial class ClusterStore : IDisposable
 
     public void Dispose() => _gate.Dispose();
 
-    private void Apply(ulong index, IReadOnlyList<StoreAction> actions, long sizeBytes, bool isDecoded)
+    private void Apply(ulong index, WriteTransaction own, long sizeBytes) => Apply(
+        index,
+        [.. own.Actions.Select(static action => new StoreRecord(action))],
+        own.UpgradesFormat ? StoreFormat.Compact : Format,
+        sizeBytes,
+        isDecoded: false);
+
+    private void Apply(ulong index, List<StoreRecord> records, int format, long sizeBytes, bool isDecoded)
     {
-        var changes = new StoreChange[actions.Count];
+        var changes = new StoreChange[records.Count];
         _gate.EnterWriteLock();
         try
         {
             for (int i = 0; i < changes.Length; i++)
             {
-                (TableKind kind, IStoreObject o) = StoreActions.Decode(actions[i]);
+                (TableKind kind, IStoreObject o) = StoreActions.Decode(records[i].Action);
                 if (isDecoded && o is SwarmTask task)
                 {
+                    records[i].Complete(TaskBase.In(_tables, task));
                     TaskSharing.Share(task, _tables);
                 }
-                changes[i] = Apply(index, _tables[kind], actions[i].Action, o);
+                changes[i] = Apply(index, _tables[kind], records[i].Action.Action, o);
                 _membership.Note(o, changes[i].Kind == StoreChangeKind.Remove);
             }
             Volatile.Write(ref _version, index);
-            _hub.Publish(new StoreCommit(index, changes) { SizeBytes = sizeBytes });
+            _format = Math.Max(_format, format);
+            _hub.Publish(new StoreCommit(index, changes) { SizeBytes = sizeBytes + (changes.Length * ObjectOverheadBytes) });
         }
         finally
         {

@@ -26,6 +26,6 @@ public sealed record StoreChange(StoreChangeKind Kind, IStoreObject Object, ISto
 /// <param name="Changes">In the order in which they were made.</param>
 public sealed record StoreCommit(ulong Version, IReadOnlyList<StoreChange> Changes)
 {
-    /// <summary>Its size in the log, and roughly in memory.</summary>
+    /// <summary>Roughly its size in memory.</summary>
     internal long SizeBytes { get; init; }
 }

@@ -7,6 +7,7 @@ using Skep.Api.Calls;
 using Skep.V1;
 using static Skep.Access.Rules.Permission;
 using static Skep.Access.Rules.UserRule;
+using Method = Skep.V1.ProxiedCall.Types.Method;
 using Row = (string Methods, Skep.Access.Calls.CallRule Rule);
 
 namespace Skep.Access.Calls;
@@ -26,7 +27,7 @@ public static class CallCatalogue
     private static readonly CallRule OfAnybody = new(NodeAccess.Anybody, Responder.Leader);
     private static readonly CallRule Unknown = new(NodeAccess.Nobody, Responder.Leader);
 
-    // Only the leader that started an agent's session knows it.
+    // The state of these calls is in the leader's memory.
     private static readonly CallRule OfAgentSession = OfNodes with { EndsWithLeader = true };
 
     public static readonly IReadOnlyList<ApiMethod> All =
@@ -85,7 +86,7 @@ public static class CallCatalogue
             ("Look", Piped(Write(Checked<ClientFrame>(Screens.Name, RequestChecks.Look)))),
             ("ListViewers", AtLeader(Somewhere(View).Keeping<ListViewersResponse, Viewer>(
                 static r => r.Viewers, static (caller, viewer) => caller.Sees(caller.View.Get<SwarmTask>(viewer.TaskId))))),
-            ("Listen", OfAgentSession),
+            ("Listen", Proxied(Method.ListenForConnections)),
             ("Serve", Piped(OfNodes))),
     ];
 
@@ -172,6 +173,7 @@ public static class CallCatalogue
         .. Own(
             nameof(Managers), static () => Managers.Descriptor,
             ("Status", Read(Everywhere(View))), ("MarkSilentNodesDown", Write(Everywhere(Operate))),
+            ("FinalizeUpgrade", Write(Closed)),
             ("CannotManage", OfManagers), ("Backup", Write(Closed))),
         .. Own(
             nameof(Volumes), static () => Volumes.Descriptor,
@@ -185,7 +187,7 @@ public static class CallCatalogue
             ("Download", OfManagers with { HasOwnConnection = true }), ("Upload", Piped(OfManagers))),
         .. Own(
             nameof(NodeHealth), static () => NodeHealth.Descriptor,
-            ("Show ListFullDisks", Read(Everywhere(View))), ("Report", OfAgentSession)),
+            ("Show ListFullDisks", Read(Everywhere(View))), ("Report", Proxied(Method.ReportHealth))),
         .. SwarmKit(
             nameof(CA), static () => CA.Descriptor,
             ("GetRootCACertificate", Local with { Nodes = NodeAccess.Anybody, Users = Somewhere(View) }), ("GetUnlockKey", Local)),
@@ -207,7 +209,7 @@ public static class CallCatalogue
             ("Top", AtLeader(Narrowed<UsageTopRequest>(static r => r.AnyLabel))),
             ("Series", AtLeader(Narrowed<UsageSeriesRequest>(static r => r.AnyLabel))),
             ("DataPlanes", AtLeader(Everywhere(View))),
-            ("Report", OfAgentSession)),
+            ("Report", Proxied(Method.ReportUsage))),
         .. Own(
             nameof(Shares), static () => Shares.Descriptor,
             ("List", AtLeader(Everywhere(View))), ("Set Remove", Write(Everywhere(Operate)))),
@@ -264,14 +266,19 @@ public static class CallCatalogue
         .. SwarmKit(nameof(NodeCA), static () => NodeCA.Descriptor, ("IssueNodeCertificate NodeCertificateStatus", OfAnybody)),
         .. SwarmKit(
             nameof(Dispatcher), static () => Dispatcher.Descriptor,
-            ("Session Heartbeat UpdateTaskStatus UpdateVolumeStatus Tasks Assignments", OfAgentSession)),
+            ("Session", Proxied(Method.Session)),
+            ("Heartbeat", Proxied(Method.Heartbeat)),
+            ("UpdateTaskStatus", Proxied(Method.UpdateTaskStatus)),
+            ("UpdateVolumeStatus", Proxied(Method.UpdateVolumeStatus)),
+            ("Tasks Assignments", Proxied(Method.HoldSession))),
+        .. Own(nameof(AgentProxy), static () => AgentProxy.Descriptor, ("Connect", Local with { StreamsRequest = true })),
         .. Own(
             nameof(Endpoints), static () => Endpoints.Descriptor,
             ("Watch", OfAgentSession with { StreamsRequest = true }), ("Withdraw", OfAgentSession)),
         .. SwarmKit(nameof(ResourceAllocator), static () => ResourceAllocator.Descriptor, ("AttachNetwork DetachNetwork", OfNodes)),
         .. SwarmKit(
             nameof(LogBroker), static () => LogBroker.Descriptor,
-            ("ListenSubscriptions", OfAgentSession), ("PublishLogs", OfNodes with { StreamsRequest = true })),
+            ("ListenSubscriptions", Proxied(Method.ListenForLogs)), ("PublishLogs", OfNodes with { StreamsRequest = true })),
         .. Own(nameof(Unlocking), static () => Unlocking.Descriptor, ("Unlock", Local)),
         .. Own(nameof(ExpiredCertificates), static () => ExpiredCertificates.Descriptor, ("Renew", OfAnybody)),
         .. Own(
@@ -287,6 +294,8 @@ public static class CallCatalogue
     private static CallRule AtLeader(UserRule users) => OfManagers with { Users = users };
 
     private static CallRule Write(UserRule users) => OfManagers with { Users = users, IsAudited = true };
+
+    private static CallRule Proxied(Method method) => OfAgentSession with { ProxiedAs = method };
 
     private static CallRule Piped(CallRule rule) => rule with { StreamsRequest = true, HasOwnConnection = true };
 

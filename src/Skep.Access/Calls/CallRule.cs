@@ -23,6 +23,9 @@ public sealed record CallRule(NodeAccess Nodes, Responder Responder)
     /// <summary>Whether a follower ends the forwarded call as soon as the leader changes, so that the caller reconnects.</summary>
     public bool EndsWithLeader { get; init; }
 
+    /// <summary>How the receiving manager proxies the call to the leader; null if it only forwards it.</summary>
+    public V1.ProxiedCall.Types.Method? ProxiedAs { get; init; }
+
     /// <summary>Which users may call it.</summary>
     internal UserRule Users { get; init; } = UserRule.Closed;
 }

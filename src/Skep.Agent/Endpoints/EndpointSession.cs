@@ -83,10 +83,11 @@ internal sealed class EndpointSession(
         for (int failures = 1; ; failures++)
         {
             long began = time.GetTimestamp();
+            bool hasApplied = false;
             string reason = "the manager ended the call";
             try
             {
-                await WatchAsync(connection);
+                await WatchAsync(connection, () => hasApplied = true);
             }
             catch (RpcException e) when (IsUnsupported(e))
             {
@@ -106,6 +107,9 @@ internal sealed class EndpointSession(
             catch (Exception e)
             {
                 reason = Reason(e);
+
+                // The session outlasts elections, and each of them ends a watch that worked.
+                failures = hasApplied && e is RpcException ? 1 : failures;
             }
 
             ct.ThrowIfCancellationRequested();
@@ -129,7 +133,7 @@ internal sealed class EndpointSession(
         }
     }
 
-    private async Task WatchAsync(Connection connection)
+    private async Task WatchAsync(Connection connection, Action applied)
     {
         CancellationToken ct = connection.Ended;
         using AsyncDuplexStreamingCall<EndpointAck, EndpointUpdate> call = connection.Client.Watch(cancellationToken: ct);
@@ -145,7 +149,12 @@ internal sealed class EndpointSession(
         {
             _support = TableSupport.Assumed;
             await apply(call.ResponseStream.Current, ct);
-            _hasTable |= !call.ResponseStream.Current.More;
+            if (!call.ResponseStream.Current.More)
+            {
+                _hasTable = true;
+                applied();
+            }
+
             await AcknowledgeAsync(call, call.ResponseStream.Current.Sequence, ct);
         }
     }

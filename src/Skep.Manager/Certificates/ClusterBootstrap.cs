@@ -63,6 +63,7 @@ public static class ClusterBootstrap
                     if (ClusterObject.Find(tx) is null)
                     {
                         tx.Create(FirstCluster.Create(firstManager.ClusterId, root, settings));
+                        tx.UpgradeFormat();
                     }
 
                     if (tx.Get<Node>(firstManager.NodeId) is null)

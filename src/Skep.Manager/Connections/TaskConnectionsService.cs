@@ -85,9 +85,13 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
                 await responseStream.WriteAsync(requested, ending.Token);
             }
         }
+        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
+        {
+            throw ConnectionBroker.Refused(StatusCode.Unavailable, "this manager is no longer the leader; listen again");
+        }
         catch (OperationCanceledException)
         {
-            // The agent disconnected, or this manager lost leadership; either way the agent reconnects.
+            // The agent has disconnected.
         }
         finally
         {

@@ -1,7 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
-using Skep.Identity.Authorization;
 using Skep.Manager.Dispatch.Assignments;
 using Skep.Manager.Dispatch.Feeds;
 using Skep.Manager.Dispatch.Sessions;
@@ -24,39 +23,29 @@ public sealed partial class DispatcherService
         SessionRequest request, IServerStreamWriter<SessionMessage> responseStream, ServerCallContext context)
     {
         dispatcher.EnsureRunning();
-        CallerIdentity caller = Caller(context);
-        string own = ownAddress(context);
-        NodeSession session = await OpenSessionAsync(request, caller, context.CancellationToken);
-        using NodeFeed feed = dispatcher.Router.Open(caller.NodeId, FeedInterest.Session);
-        await WhileSessionLasts(session, context, async ct =>
-        {
-            SessionMessage? last = null;
-            while (true)
-            {
-                SessionMessage message = Describe(session, own);
-                if (last is null && IsEngineBesideManager(message))
-                {
-                    await Task.Delay(PortPause, dispatcher.Clock, ct);
-                }
-                if (!message.Equals(last))
-                {
-                    await responseStream.WriteAsync(message, ct);
-                    last = message;
-                }
-                await feed.WaitAsync(ct);
-            }
-        });
+        await DescribeAsync(await OpenSessionAsync(request, Caller(context), context.CancellationToken), responseStream, context);
     }
+
+    /// <summary>Continues the stream of a registered session. A manager calls it for its agent, so it is no heartbeat.</summary>
+    public Task ResumeSessionAsync(SessionRequest request, IServerStreamWriter<SessionMessage> responseStream, ServerCallContext context) =>
+        DescribeAsync(dispatcher.SessionOf(Caller(context).NodeId, request.SessionId), responseStream, context);
+
+    /// <summary>The leader's part of a <see cref="SessionGuard"/>: confirms a session with an empty message, and ends with it.</summary>
+    public Task HoldSessionAsync(
+        AssignmentsRequest request, IServerStreamWriter<AssignmentsMessage> responseStream, ServerCallContext context) =>
+        WhileSessionLasts(dispatcher.SessionOf(Caller(context).NodeId, request.SessionId), context, async ct =>
+        {
+            await responseStream.WriteAsync(new(), ct);
+            await Task.Delay(Timeout.Infinite, ct);
+        });
 
     public override async Task Assignments(
         AssignmentsRequest request, IServerStreamWriter<AssignmentsMessage> responseStream, ServerCallContext context)
     {
-        dispatcher.EnsureRunning();
         string nodeId = Caller(context).NodeId;
-        NodeSession session = dispatcher.Sessions.Get(nodeId, request.SessionId);
-        using NodeFeed feed = dispatcher.Router.Open(nodeId, FeedInterest.Tasks);
-        await WhileSessionLasts(session, context, async ct =>
+        await GuardAsync(request.SessionId, context, async ct =>
         {
+            using NodeFeed feed = dispatcher.Feeds.Router.Open(nodeId);
             var set = new AssignmentSet(nodeId);
             Read(set.Resync);
             await responseStream.WriteAsync(set.Take(AssignmentsMessage.Types.Type.Complete), ct);
@@ -77,12 +66,10 @@ public sealed partial class DispatcherService
     [Obsolete("For agents of version 1.12, which support no other stream.")]
     public override async Task Tasks(TasksRequest request, IServerStreamWriter<TasksMessage> responseStream, ServerCallContext context)
     {
-        dispatcher.EnsureRunning();
         string nodeId = Caller(context).NodeId;
-        NodeSession session = dispatcher.Sessions.Get(nodeId, request.SessionId);
-        using NodeFeed feed = dispatcher.Router.Open(nodeId, FeedInterest.Tasks);
-        await WhileSessionLasts(session, context, async ct =>
+        await GuardAsync(request.SessionId, context, async ct =>
         {
+            using NodeFeed feed = dispatcher.Feeds.Router.Open(nodeId);
             var list = new TaskList(nodeId);
             Read(list.Resync);
             while (true)
@@ -95,6 +82,34 @@ public sealed partial class DispatcherService
                     TakeUp(feed, list.Resync, list.Apply);
                 }
                 while (!list.HasChanges);
+            }
+        });
+    }
+
+    private Task GuardAsync(string sessionId, ServerCallContext context, Func<CancellationToken, Task> stream) =>
+        Guard?.Invoke(Caller(context), sessionId, stream, context.CancellationToken)
+        ?? WhileSessionLasts(dispatcher.SessionOf(Caller(context).NodeId, sessionId), context, stream);
+
+    private async Task DescribeAsync(NodeSession session, IServerStreamWriter<SessionMessage> responseStream, ServerCallContext context)
+    {
+        string own = ownAddress(context);
+        using NodeFeed feed = dispatcher.Router.Open(session.NodeId);
+        await WhileSessionLasts(session, context, async ct =>
+        {
+            SessionMessage? last = null;
+            while (true)
+            {
+                SessionMessage message = Describe(session, own);
+                if (last is null && IsEngineBesideManager(message))
+                {
+                    await Task.Delay(PortPause, dispatcher.Clock, ct);
+                }
+                if (!message.Equals(last))
+                {
+                    await responseStream.WriteAsync(message, ct);
+                    last = message;
+                }
+                await feed.WaitAsync(ct);
             }
         });
     }

@@ -11,6 +11,9 @@ using TaskStatus = Docker.Swarmkit.V1.TaskStatus;
 
 namespace Skep.Manager.Dispatch;
 
+/// <summary>Runs a stream for as long as the caller's session is valid, on a store that is up to date at its start.</summary>
+public delegate Task SessionGuard(CallerIdentity caller, string sessionId, Func<CancellationToken, Task> stream, CancellationToken ct);
+
 /// <summary>
 /// The gRPC service for agents: registration, heartbeats, assignments and status reports. <see cref="NodeDispatcher"/> does the work.
 /// </summary>
@@ -27,18 +30,19 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
     private const int MaxStatusBytes = 64 * 1024;
     private const int MaxTextChars = 4096;
 
+    /// <summary>Lets a follower serve assignments. Without it, only the leader does.</summary>
+    public SessionGuard? Guard { private get; init; }
+
     public override Task<HeartbeatResponse> Heartbeat(HeartbeatRequest request, ServerCallContext context)
     {
-        dispatcher.EnsureRunning();
-        TimeSpan period = dispatcher.Sessions.Heartbeat(Caller(context).NodeId, request.SessionId, dispatcher.Now);
+        NodeSession session = dispatcher.SessionOf(Caller(context).NodeId, request.SessionId);
+        TimeSpan period = dispatcher.Sessions.Heartbeat(session.NodeId, session.Id, dispatcher.Now);
         return Task.FromResult(new HeartbeatResponse { Period = Duration.FromTimeSpan(period) });
     }
 
     public override async Task<UpdateTaskStatusResponse> UpdateTaskStatus(UpdateTaskStatusRequest request, ServerCallContext context)
     {
-        dispatcher.EnsureRunning();
-        string nodeId = Caller(context).NodeId;
-        dispatcher.Sessions.Get(nodeId, request.SessionId);
+        string nodeId = dispatcher.SessionOf(Caller(context).NodeId, request.SessionId).NodeId;
         if (request.Updates.Count > MaxUpdates)
         {
             throw Invalid($"{request.Updates.Count} statuses in one request exceed the maximum of {MaxUpdates}; split the request");
@@ -46,6 +50,12 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
         foreach (UpdateTaskStatusRequest.Types.TaskStatusUpdate update in request.Updates)
         {
             Check(update.Status);
+        }
+
+        // A follower can apply an assignment and send it before the leader has synced it. An empty write waits for the commit in flight.
+        if (dispatcher.Store.Read(view => request.Updates.Any(u => view.Get<SwarmTask>(u.TaskId)?.NodeId != nodeId)))
+        {
+            await dispatcher.WriteAsync([static _ => { }], context.CancellationToken);
         }
 
         // If a node reports another node's task, the whole request is rejected. If a task is gone, its status is ignored.
@@ -61,9 +71,7 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
 
     public override async Task<UpdateVolumeStatusResponse> UpdateVolumeStatus(UpdateVolumeStatusRequest request, ServerCallContext context)
     {
-        dispatcher.EnsureRunning();
-        string nodeId = Caller(context).NodeId;
-        dispatcher.Sessions.Get(nodeId, request.SessionId);
+        string nodeId = dispatcher.SessionOf(Caller(context).NodeId, request.SessionId).NodeId;
         if (request.Updates.Count > MaxUpdates)
         {
             throw Invalid($"{request.Updates.Count} statuses in one request exceed the maximum of {MaxUpdates}; split the request");

@@ -37,7 +37,7 @@ public sealed partial class NodeDispatcher
     internal SilenceStatus? DescribeSilence()
     {
         (List<string> held, TimeSpan downIn, int total) = Sessions.Held(Now);
-        LeaderPause? pause = _running && _lastPause is { } last && Time.GetUtcNow() - last.EndedAt.ToDateTimeOffset() < ShowPauseFor
+        LeaderPause? pause = IsRunning && _lastPause is { } last && Time.GetUtcNow() - last.EndedAt.ToDateTimeOffset() < ShowPauseFor
             ? last
             : null;
         if (held.Count == 0)
@@ -133,23 +133,23 @@ public sealed partial class NodeDispatcher
             LogSilent(Logger, nodeId);
             _ = MarkDownAsync(nodeId, message, ct);
         }
-        HashSet<string> changed = [.. check.Changed];
+        HashSet<string> changed = [.. check.Changed, .. TakeAwaited(check)];
         while (_unwritten.TryDequeue(out string? nodeId))
         {
             changed.Add(nodeId);
         }
         if (changed.Count > 0)
         {
-            _ = MarkHeldOrReadyAsync(changed, ct);
+            _ = StoreStandingAsync(changed, ct);
         }
     }
 
-    private async Task MarkHeldOrReadyAsync(HashSet<string> nodeIds, CancellationToken ct)
+    private async Task StoreStandingAsync(HashSet<string> nodeIds, CancellationToken ct)
     {
         try
         {
             await _writes.WriteAsync(
-                [.. nodeIds.Select(id => (Action<WriteTransaction>)(tx => MarkHeldOrReady(tx, id)))], ct);
+                [.. nodeIds.Select(id => (Action<WriteTransaction>)(tx => StoreStanding(tx, id)))], ct);
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {
@@ -172,7 +172,7 @@ public sealed partial class NodeDispatcher
     }
 
     // The node's liveness may have changed again while this was waiting.
-    private void MarkHeldOrReady(WriteTransaction tx, string nodeId)
+    private void StoreStanding(WriteTransaction tx, string nodeId)
     {
         LivenessState standing = Sessions.StandingOf(nodeId);
         if (standing == LivenessState.Held)
@@ -182,6 +182,10 @@ public sealed partial class NodeDispatcher
         else if (standing == LivenessState.Registered)
         {
             StatusChanges.Mark(tx, nodeId, NodeStatus.Types.State.Ready, "");
+        }
+        else if (Sessions.IsResumable(nodeId))
+        {
+            StatusChanges.Mark(tx, nodeId, NodeStatus.Types.State.Unknown, NodeMessages.NewLeader);
         }
     }
 

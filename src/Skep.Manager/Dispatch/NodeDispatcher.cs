@@ -19,9 +19,8 @@ public sealed partial class NodeDispatcher : ManagerLoop
     private readonly DispatcherOptions _options;
     private readonly WriteQueue _writes;
     private readonly long _origin;
-    private volatile bool _running;
+    private volatile TaskCompletionSource<CancellationToken> _running = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ClusterFacts _facts = ClusterFacts.None;
-    private bool _takenOver;
     private int _registering;
     private long _refusedRegistrations;
 
@@ -42,12 +41,16 @@ public sealed partial class NodeDispatcher : ManagerLoop
         NodeId = nodeId;
         _origin = time.GetTimestamp();
         Sessions = new(_options, random);
-        Router = new(_options.AssignmentBatch);
+        Router = new(FeedInterest.Session, _options.AssignmentBatch);
+        Feeds = new(store, _options, time, logger);
         _writes = new(store, _options.WriteBacklog, logger);
     }
 
     /// <summary>How many registrations were rejected because too many were in progress.</summary>
     public long RefusedRegistrations => Interlocked.Read(ref _refusedRegistrations);
+
+    /// <summary>The part that runs on every manager. The owner starts and stops it.</summary>
+    public AssignmentFeeds Feeds { get; }
 
     internal ClusterStore Store { get; }
 
@@ -66,23 +69,28 @@ public sealed partial class NodeDispatcher : ManagerLoop
     /// <summary>The monotonic time.</summary>
     internal TimeSpan Now => Time.GetElapsedTime(_origin);
 
+    private bool IsRunning => _running.Task.IsCompleted;
+
+    /// <summary>Waits until it accepts calls, and returns a token that is canceled when this manager loses leadership.</summary>
+    public Task<CancellationToken> UntilRunningAsync(CancellationToken ct) => _running.Task.WaitAsync(ct);
+
+    /// <returns>The token of <see cref="UntilRunningAsync"/>.</returns>
     /// <exception cref="RpcException">This manager is not the leader.</exception>
-    internal void EnsureRunning()
-    {
-        if (!_running)
-        {
-            throw new RpcException(Refusals.Stopped);
-        }
-    }
+    internal CancellationToken EnsureRunning() =>
+        _running.Task is { IsCompleted: true } running ? running.Result : throw new RpcException(Refusals.Stopped);
 
     /// <summary>Stores a node's report; the report is durable when this method returns.</summary>
     /// <exception cref="RpcException">The store could not write it; the agent sends it again.</exception>
     internal async Task WriteAsync(IReadOnlyCollection<Action<WriteTransaction>> changes, CancellationToken ct)
     {
-        EnsureRunning();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, EnsureRunning());
         try
         {
-            await _writes.WriteAsync(changes, ct);
+            await _writes.WriteAsync(changes, either.Token);
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            throw new RpcException(Refusals.Stopped);
         }
         catch (StoreException e)
         {
@@ -122,7 +130,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
         Sessions.Expect(nodeId, Now);
         await WriteAsync([tx => StatusChanges.Register(tx, nodeId, description, address)], ct);
         NodeSession session = Sessions.Begin(nodeId, Ids.New(), Now);
-        if (!_running)
+        if (!IsRunning)
         {
             session.End(Refusals.Stopped);
         }
@@ -132,63 +140,33 @@ public sealed partial class NodeDispatcher : ManagerLoop
 
     protected override async Task RunAsync(CancellationToken ct)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        try
+        if (!IsRunning)
         {
-            if (!_takenOver)
-            {
-                await TakeOverAsync(ct);
-                _takenOver = true;
-            }
-            (ClusterFacts read, StoreSubscription subscription) = Store.ReadAndSubscribe(ClusterFacts.Read);
-            using (subscription)
-            {
-                SetFacts(read);
-                Router.ResyncAll();
-                Sessions.StartListening(Now);
-                CancellationToken stopping = stop.Token;
-                await using ITimer timer = Time.CreateTimer(
-                    _ => FindSilent(stopping), null, ListeningClock.Interval, ListeningClock.Interval);
-                _running = true;
-                Task[] parts = [RouteAsync(subscription, stop.Token), _writes.RunAsync(stop.Token)];
-                Task first = await Task.WhenAny(parts);
-                await stop.CancelAsync();
-                await Task.WhenAll(parts).ContinueWith(
-                    static _ => { }, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
-                await first;
-            }
+            await TakeOverAsync(ct);
         }
-        finally
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        (ClusterFacts read, StoreSubscription subscription) = Store.ReadAndSubscribe(ClusterFacts.Read);
+        using (subscription)
         {
-            if (ct.IsCancellationRequested)
-            {
-                _running = false;
-                _takenOver = false;
-                _writes.RefuseAll();
-                Sessions.Clear();
-            }
+            SetFacts(read);
+            Router.ResyncAll();
+            Sessions.StartListening(Now);
+            CancellationToken stopping = stop.Token;
+            await using ITimer timer = Time.CreateTimer(_ => FindSilent(stopping), null, ListeningClock.Interval, ListeningClock.Interval);
+            _running.TrySetResult(ct);
+            Task[] parts = [RouteAsync(subscription, stop.Token), _writes.RunAsync(stop.Token)];
+            Task first = await Task.WhenAny(parts);
+            await stop.CancelAsync();
+            await Task.WhenAll(parts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await first;
         }
     }
 
-    /// <summary>
-    /// After an election, waits for all nodes that may be alive. They have the state "unknown" until they register.
-    /// </summary>
-    private async Task TakeOverAsync(CancellationToken ct)
+    protected override void OnStopped()
     {
+        _running = IsRunning ? new(TaskCreationOptions.RunContinuationsAsynchronously) : _running;
+        _writes.RefuseAll();
         Sessions.Clear();
-        List<Node> nodes = Store.Read(view => view.List<Node>().ToList());
-        SetFacts(Store.Read(ClusterFacts.Read));
-        (_isHolding, _lastPause) = (false, null);
-        ILookup<bool, string> byIsDown = nodes.ToLookup(static n => n.Status?.State == NodeStatus.Types.State.Down, static n => n.Id);
-        foreach (string nodeId in byIsDown[true])
-        {
-            Sessions.SetDown(nodeId, Now);
-        }
-        Sessions.Inherit([.. byIsDown[false]], Now);
-        await Store.BatchAsync(
-            byIsDown[false],
-            static (tx, nodeId) => StatusChanges.Mark(tx, nodeId, NodeStatus.Types.State.Unknown, NodeMessages.NewLeader),
-            ct);
     }
 
     private async Task RouteAsync(StoreSubscription subscription, CancellationToken ct)
@@ -198,7 +176,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
             if (ClusterFacts.Concerns(commit))
             {
                 SetFacts(Store.Read(ClusterFacts.Read));
-                Router.WakeSessions();
+                Router.ResyncAll();
             }
             Router.Route(commit);
             foreach (StoreChange change in commit.Changes)

@@ -57,6 +57,7 @@ public abstract partial class ManagerLoop : IAsyncDisposable
         {
             await source.CancelAsync();
             await ending;
+            OnStopped();
             source.Dispose();
         }
     }
@@ -73,6 +74,11 @@ public abstract partial class ManagerLoop : IAsyncDisposable
     /// fails.
     /// </summary>
     protected abstract Task RunAsync(CancellationToken ct);
+
+    /// <summary>Releases what the loop keeps between its runs.</summary>
+    protected virtual void OnStopped()
+    {
+    }
 
     private async Task RunAgainAsync(CancellationToken ct)
     {

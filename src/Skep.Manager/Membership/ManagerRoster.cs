@@ -15,7 +15,12 @@ public sealed class ManagerRoster(
     /// <summary>A member that has not responded to its leader for this long is considered unreachable.</summary>
     internal static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan MaxSyncLag = TimeSpan.FromSeconds(1);
+
     private volatile Dictionary<ulong, MemberProgress> _progress = [];
+
+    // For each member, a committed entry that it has yet to sync.
+    private volatile Dictionary<ulong, (ulong Index, long Since, bool IsLate)> _awaited = [];
 
     /// <summary>The progress of each member at the last refresh; empty on followers.</summary>
     internal IReadOnlyDictionary<ulong, MemberProgress> Progress => _progress;
@@ -52,7 +57,12 @@ public sealed class ManagerRoster(
     public ManagersStatus Status()
     {
         MembersView view = members.View;
-        return ManagersReport.Of(view, _progress, id => IsReachable(view, id), time.GetUtcNow());
+        ManagersStatus status = ManagersReport.Of(view, _progress, id => IsReachable(view, id), time.GetUtcNow());
+        foreach (ManagerMember member in status.Members)
+        {
+            member.Lagging = view.IsLeading && member.Reachable && _awaited.GetValueOrDefault(member.RaftId).IsLate;
+        }
+        return status;
     }
 
     /// <summary>Whether a member is responding, as far as this manager knows.</summary>
@@ -63,6 +73,14 @@ public sealed class ManagerRoster(
             : members.IsConnected(id));
 
     /// <summary>Refreshes the members' progress from the group.</summary>
-    internal async Task RefreshAsync(CancellationToken ct) =>
+    internal async Task RefreshAsync(CancellationToken ct)
+    {
         _progress = (await members.ReadProgressAsync(ct)).ToDictionary(static s => s.Id);
+        MembersView view = members.View;
+        _awaited = _progress.Values.ToDictionary(
+            static member => member.Id,
+            member => _awaited.GetValueOrDefault(member.Id) is var awaited && view.LastIndex < awaited.Index + member.LagEntries
+                ? awaited with { IsLate = time.GetElapsedTime(awaited.Since) >= MaxSyncLag }
+                : (view.CommitIndex, time.GetTimestamp(), false));
+    }
 }

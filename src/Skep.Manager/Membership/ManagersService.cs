@@ -10,6 +10,7 @@ using Skep.Manager.Backups;
 using Skep.Manager.Certificates;
 using Skep.Manager.Dispatch;
 using Skep.Store;
+using Skep.Store.Format;
 using Skep.Store.Members;
 using Skep.V1;
 
@@ -36,12 +37,39 @@ public sealed class ManagersService(
     public override Task<MarkSilentNodesDownResponse> MarkSilentNodesDown(MarkSilentNodesDownRequest request, ServerCallContext context) =>
         Task.FromResult(new MarkSilentNodesDownResponse { Nodes = (uint)(Dispatcher?.ReleaseHeld() ?? 0) });
 
+    public override async Task<FinalizeUpgradeResponse> FinalizeUpgrade(FinalizeUpgradeRequest request, ServerCallContext context)
+    {
+        try
+        {
+            await store.UpdateAsync(Upgrade, context.CancellationToken);
+            return new() { StoreFormat = (uint)store.Format };
+        }
+        catch (StoreException e)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, $"{e.Message}; try again"));
+        }
+
+        void Upgrade(WriteTransaction tx)
+        {
+            if (store.Format == StoreFormat.Compact)
+            {
+                return;
+            }
+            if (FormatUpgrade.WhyNotYet(tx.List<Node>(), members) is { } reason)
+            {
+                throw Refusal.Precondition(reason);
+            }
+            tx.UpgradeFormat();
+        }
+    }
+
     public override Task<ManagersStatus> Status(ManagersStatusRequest request, ServerCallContext context)
     {
         ManagersStatus status = members.Status();
         status.AnsweredBy = ownNodeId;
         status.Silence = Dispatcher?.DescribeSilence();
         List<Node> nodes = store.Read(static view => view.List<Node>().ToList());
+        status.CanFinalizeUpgrade = store.Format < StoreFormat.Compact && FormatUpgrade.WhyNotYet(nodes, members) is null;
         foreach (ManagerMember member in status.Members)
         {
             Name(member, nodes);

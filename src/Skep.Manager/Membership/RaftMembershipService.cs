@@ -2,6 +2,7 @@ using System.Globalization;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Skep.Api;
 using Skep.Identity.Authorization;
 using Skep.Store;
 using Skep.Store.Members;
@@ -56,6 +57,7 @@ public sealed partial class RaftMembershipService(
         {
             throw Refusal.Precondition($"node {node.Id} does not have the manager role: promote it first");
         }
+        FormatUpgrade.CheckNewManager(store.Format, node.Id, context.RequestHeaders.GetValue(SkepMark.Header));
         await ReachAsync(joiner, context.CancellationToken);
         await AddAsync(node.Id, joiner, context.CancellationToken);
         return new JoinResponse

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
-using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 
 namespace Skep.Node.Addresses;
@@ -51,14 +50,10 @@ internal static class LocalAddress
         : machine.FirstOrDefault(a => a.Address.Equals(previous.Address))
             ?? machine.FirstOrDefault(a => a.Interface == previous.Interface) ?? previous;
 
-    /// <summary>The local address of the caller's connection, never 0.0.0.0; the fallback for callers on the control socket.</summary>
-    public static string Of(ServerCallContext context, string fallback)
-    {
-        ConnectionInfo connection = context.GetHttpContext().Connection;
-        return connection.LocalIpAddress is { } ip && connection.LocalPort > 0
-            ? new IPEndPoint(ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip, connection.LocalPort).ToString()
-            : fallback;
-    }
+    /// <summary>The local address of a connection, never 0.0.0.0; null on the control socket.</summary>
+    public static string? Of(ConnectionInfo connection) => connection.LocalIpAddress is { } ip && connection.LocalPort > 0
+        ? new IPEndPoint(ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip, connection.LocalPort).ToString()
+        : null;
 
     private static InterfaceAddress[] OfThisMachine() =>
     [

@@ -64,6 +64,8 @@ internal sealed class LeaderForwarder : IDisposable
         (_store, _identity, _watch, _forwarder, _admission, _advertised, _time) =
         (store, identity, watch, forwarder, admission, advertised, time);
 
+    public required ProxiedRequests Proxy { private get; init; }
+
     public async Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         CallRule rule = CallCatalogue.Of(http.Request.Path.Value);
@@ -141,6 +143,10 @@ internal sealed class LeaderForwarder : IDisposable
         while (!_watch.IsHopeless)
         {
             MembersView view = _store.Members.View;
+            if (view.LeaderId != 0 && await TryProxyAsync(http, rule, next, timeout))
+            {
+                return true;
+            }
             if (view.IsLeading)
             {
                 await BootstrappedAsync(timeout);
@@ -170,6 +176,24 @@ internal sealed class LeaderForwarder : IDisposable
             await WaitForAsync(v => v.IsLeading || (v.LeaderId != 0 && v.LeaderId != v.SelfId && v.Find(v.LeaderId) is not null), timeout);
         }
         return false;
+    }
+
+    private async Task<bool> TryProxyAsync(HttpContext http, CallRule rule, RequestDelegate next, CancellationToken timeout)
+    {
+        if (rule.ProxiedAs is not { } method || Proxy.IsBypassed || http.Request.Headers.ContainsKey(CallAdmission.Redirect)
+            || http.Request.Body is MemoryStream)
+        {
+            return false;
+        }
+        if (method == V1.ProxiedCall.Types.Method.HoldSession)
+        {
+            // The local service sends the assignments, and proxies only the check of the session.
+            await RespondAsync(http, next);
+            return true;
+        }
+        bool hasResponse = true;
+        await RespondAsync(http, async admitted => hasResponse = await Proxy.TryRespondAsync(admitted, method, timeout));
+        return hasResponse;
     }
 
     // A bootstrapping manager leads briefly before it has written the cluster object, and a restarted member learns its commit index late.

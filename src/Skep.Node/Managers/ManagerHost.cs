@@ -21,6 +21,7 @@ using Skep.Node.Http2Authority;
 using Skep.Node.Listeners;
 using Skep.Node.Metrics;
 using Skep.Node.Packages;
+using Skep.Node.Proxy;
 using Skep.Node.Recovery;
 using Skep.Node.Services;
 using Skep.Node.StateFiles;
@@ -42,6 +43,10 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     private readonly LeaderWatch _watch;
     private readonly Leadership _leadership;
     private readonly GossipRelay _gossip;
+    private readonly SessionProxy _proxy;
+    private readonly LeaderMethods _leaderMethods;
+    private readonly UplinkLoop _uplinkLoop;
+    private readonly CancellationTokenSource _closing = new();
     private readonly ActiveStreams _streams = new();
     private readonly CancellationTokenSource _stopping = new();
     private ManagerServer? _server;
@@ -52,16 +57,23 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         NodeContext node, ManagerLog log, ManagerServices services, MemberAddressFile addresses, OwnAddress own, IPEndPoint remote)
     {
         (_node, _log, _services, _addresses, _own, _remote) = (node, log, services, addresses, own, remote);
+        var uplink = new CurrentUplink();
+        _proxy = new SessionProxy(uplink, Store.Members.TryCatchUpAsync, node.Time);
         var transport = new ManagerTransport(
             _streams,
             ReachAsync,
-            context => node.Options.AdvertisedRemoteApi
-                ?? (context.Caller().ForwardedBy is null ? LocalAddress.Of(context, AddressFromHere) : own.Current),
-            static context => new DuplexPipe(context.GetHttpContext().Request.BodyReader, context.GetHttpContext().Response.BodyWriter));
+            context => node.Options.AdvertisedRemoteApi ?? (context.Caller().ForwardedBy is null ? LocalAddressOf(context) : own.Current),
+            static context => new DuplexPipe(context.GetHttpContext().Request.BodyReader, context.GetHttpContext().Response.BodyWriter))
+        {
+            Sessions = _proxy.HoldAsync,
+        };
         _parts = new ManagerParts(
             Store, log.Groups, node.Identity, node.Keys, transport, services.Fleet, services.LeaderLoops,
             FormerManagerBlobs.DirectoryIn(node.State), node.Time, node.Logs);
         _parts.Managers.ServicesBackup = services.BackUpAsync;
+        _leaderMethods = new LeaderMethods(_parts, node.Logger<LeaderMethods>());
+        _uplinkLoop = new UplinkLoop(
+            uplink, Store.Members, node.Identity, _parts.Nodes, _leaderMethods.InvokeAsync, node.Time, node.Logger<UplinkLoop>());
         _watch = new LeaderWatch(() => Store.Members.View, Store.Members.IsConnected, NameOf, node.Time);
         _leadership = new Leadership(Store.Members, _parts, _watch, CompleteBootstrapAsync, node.Time, node.Logger<Leadership>());
         _gossip = new GossipRelay(Store.Store, new IPEndPoint(remote.Address, GossipRelay.Port), node.Time, node.Logger<GossipRelay>());
@@ -122,6 +134,8 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         await new LeadershipTransferAtStop(Store.Members, _log.Groups, _node.Logger<LeadershipTransferAtStop>()).RunAsync();
         Array.ForEach(_meters, static meter => meter.Dispose());
         await _services.DisposeAsync();
+        await _closing.CancelAsync();
+        await _uplinkLoop.DisposeAsync();
         _log.Host.Leave();
         await _server!.DisposeAsync();
         await _gossip.DisposeAsync();
@@ -130,6 +144,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         await _log.DisposeAsync();
         await _addresses.Saved;
         _stopping.Dispose();
+        _closing.Dispose();
     }
 
     private Task<ManagerServer> ListenAsync()
@@ -148,11 +163,20 @@ internal sealed partial class ManagerHost : IAsyncDisposable
                 Membership,
                 _streams),
             new PackageDownloads(packages, _node.Time),
-            forwarder => new LeaderForwarder(Store, _node.Identity, _watch, forwarder, admission, () => _own.Current, _node.Time),
+            forwarder => new LeaderForwarder(Store, _node.Identity, _watch, forwarder, admission, () => _own.Current, _node.Time)
+            {
+                Proxy = new(_proxy, _closing.Token),
+            },
             added =>
             {
                 Add(added, _parts);
                 added.AddSingleton(new PackagesService(packages));
+                added.AddSingleton(new AgentProxyService(
+                    _leaderMethods.InvokeAsync,
+                    _parts.Nodes.UntilRunningAsync,
+                    Membership,
+                    () => Store.Members.View.AppliedIndex,
+                    _node.Time));
                 added.AddSingleton(new ComposeFilesService());
                 _services.AddRouteServices(added);
             },
@@ -168,7 +192,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     private void StartLoops()
     {
         Meter meter = NodeMetrics.OfManager(Store);
-        DispatcherMetrics.AddTo(meter, _parts.Nodes);
+        DispatcherMetrics.AddTo(meter, _parts.Nodes, _proxy);
         ImageMetrics.AddTo(meter, _parts.Images, () => Store.Members.View.IsLeading);
         EndpointMetrics.AddTo(meter, _parts.EndpointTable);
         RouterHubMetrics.AddTo(meter, _parts.RouterHub);
@@ -188,6 +212,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         ];
         _parts.Start();
         _gossip.Start();
+        _uplinkLoop.Start();
         _leadership.Start();
         _own.Follow(Store.Members.Move);
         int attempt = 0;
@@ -217,6 +242,10 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     {
         IsFormerManager = id => Store.Store.Membership.RoleOf(id) == NodeRole.Worker,
     };
+
+    private string LocalAddressOf(ServerCallContext context) =>
+        (context is ProxiedCallContext proxied ? proxied.Call.LocalAddress : LocalAddress.Of(context.GetHttpContext().Connection))
+        ?? AddressFromHere;
 
     private async Task ReachAsync(ulong member, string address, CancellationToken ct) =>
         await (await ManagerLog.DialAsync(_node.Identity, Store.MemberId, member, address, ct)).DisposeAsync();
@@ -309,5 +338,6 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<RaftMembershipService>();
         routes.MapGrpcService<ManagersService>();
         routes.MapGrpcService<PackagesService>();
+        routes.MapGrpcService<AgentProxyService>();
     }
 }

@@ -9,6 +9,7 @@ using Skep.Node.Services;
 using Skep.Node.StateFiles;
 using Skep.Raft;
 using Skep.Store.Durability;
+using Skep.Store.Format;
 using Skep.Store.Groups;
 using Skep.Store.Members;
 using RaftMember = Skep.Raft.RaftMember;
@@ -99,8 +100,8 @@ internal sealed partial class ManagerLog : IAsyncDisposable
     /// until a leader is elected, and an election needs valid certificates.
     /// </summary>
     public Cluster? FindStoredCluster() => Host.ReadStoredCommands(DurableStore.GroupId, Store.Store.Version)
-        .SelectMany(static command => InternalRaftRequest.Parser.ParseFrom(command.Span).Action)
-        .LastOrDefault(static action => action.Cluster?.Spec?.Annotations?.Name == ClusterObject.Name)?.Cluster
+        .SelectMany(static command => StoreFormat.ClustersIn(command.Span))
+        .LastOrDefault(static cluster => cluster.Spec?.Annotations?.Name == ClusterObject.Name)
         ?? Store.Store.Read(ClusterObject.Find);
 
     /// <summary>Finishes what was proposed and closes all groups and the log. The objects can still be read.</summary>

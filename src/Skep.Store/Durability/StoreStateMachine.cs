@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Skep.Raft;
+using Skep.Store.Format;
 
 namespace Skep.Store.Durability;
 
@@ -12,24 +13,43 @@ internal sealed class StoreStateMachine(ClusterStore store) : IStateMachine
     public Func<Stream, CancellationToken, Task> CaptureSnapshot()
     {
         // Committed objects never change, so holding on to them is a snapshot; listing and encoding them can take its time.
-        Func<Snapshot> captured = store.Capture();
+        (Func<Snapshot> captured, int format) = (store.Capture(), store.Format);
         return (output, ct) =>
         {
-            SnapshotStream.Write(captured(), output, ct);
+            if (format == StoreFormat.Compact)
+            {
+                CompactSnapshot.Write(ClusterStore.ObjectsOf(captured()), output, ct);
+            }
+            else
+            {
+                SnapshotStream.Write(captured(), output, ct);
+            }
             return Task.CompletedTask;
         };
     }
 
-    public Task RestoreSnapshotAsync(ulong index, Stream snapshot, CancellationToken ct)
+    public async Task RestoreSnapshotAsync(ulong index, Stream snapshot, CancellationToken ct)
     {
+        byte[] header = new byte[StoreFormat.HeaderBytes];
+        int length = await snapshot.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, ct);
         try
         {
-            store.Restore(index, Snapshot.Parser.ParseFrom(snapshot));
+            if (StoreFormat.Of(header.AsSpan(0, length)) == StoreFormat.Compact)
+            {
+                store.Restore(index, [.. CompactSnapshot.Read(snapshot)], StoreFormat.Compact);
+                return;
+            }
+
+            // Format 1 has no header, and the stream cannot seek.
+            using var whole = new MemoryStream();
+            whole.Write(header, 0, length);
+            await snapshot.CopyToAsync(whole, ct);
+            whole.Position = 0;
+            store.Restore(index, Snapshot.Parser.ParseFrom(whole));
         }
         catch (InvalidProtocolBufferException e)
         {
             throw new InvalidDataException($"snapshot {index} is not a valid store snapshot: {e.Message}", e);
         }
-        return Task.CompletedTask;
     }
 }

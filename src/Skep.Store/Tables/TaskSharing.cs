@@ -11,11 +11,16 @@ internal static class TaskSharing
     /// <summary>Replaces parts of a decoded task by equal ones that the store has already. Call it before the task is stored.</summary>
     public static void Share(SwarmTask task, StoreTables tables)
     {
+        task.NodeId = tables.Get<Node>(task.NodeId)?.Id ?? task.NodeId;
+        task.Status?.AppliedBy = tables.Get<Node>(task.Status.AppliedBy)?.Id ?? task.Status.AppliedBy;
+        foreach (NetworkAttachment attachment in task.Networks)
+        {
+            attachment.Network = Shared(attachment.Network!, tables.Get<Network>(attachment.Network?.Id ?? ""));
+        }
         if (tables.Tasks.Get(task.Id) is { } old)
         {
             task.Id = old.Id;
             task.ServiceId = Shared(task.ServiceId, old.ServiceId);
-            task.NodeId = Shared(task.NodeId, old.NodeId);
             task.Spec = Shared(task.Spec, old.Spec);
             task.SpecVersion = Shared(task.SpecVersion, old.SpecVersion);
             task.ServiceAnnotations = Shared(task.ServiceAnnotations, old.ServiceAnnotations);

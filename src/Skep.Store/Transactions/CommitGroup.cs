@@ -1,12 +1,10 @@
-using Docker.Swarmkit.V1;
-using Google.Protobuf;
 using Skep.Store.Tables;
 
 namespace Skep.Store.Transactions;
 
 /// <summary>Transactions that share one sync. Each sees the changes of those before it, and becomes a log entry of its own.</summary>
 /// <param name="version">The version of the committed tables.</param>
-internal sealed class CommitGroup(StoreTables committed, ulong version)
+internal sealed class CommitGroup(StoreTables committed, ulong version, int format)
 {
     // Lookups by name and by index scan the group's changes, so their number is limited.
     private const int MaxChanges = 512;
@@ -30,11 +28,11 @@ internal sealed class CommitGroup(StoreTables committed, ulong version)
                 $"a transaction of {tx.ChangeCount} changes and {tx.SizeBytes} bytes is over the limit of {ClusterStore.MaxChanges} "
                 + $"changes and {ClusterStore.MaxTransactionBytes} bytes; split it");
         }
-        if (tx.ChangeCount == 0)
+        if (tx is { ChangeCount: 0, UpgradesFormat: false })
         {
             return;
         }
-        Transactions.Add(new(tx, encode ? new InternalRaftRequest { Action = { tx.Actions } }.ToByteArray() : []));
+        Transactions.Add(new(tx, encode ? tx.Encode(format) : []));
 
         // The log assigns the index later, and it is at least this. No reader has seen such a version, so a later transaction that
         // updates one of these objects from the committed state is out of sequence.

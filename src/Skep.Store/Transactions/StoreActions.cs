@@ -27,6 +27,8 @@ internal static class StoreActions
         return action;
     }
 
+    public static TableKind KindOf(IStoreObject o) => Decode(Encode(StoreActionKind.StoreActionCreate, o)).Kind;
+
     /// <exception cref="InvalidDataException">The action has no object that this version knows.</exception>
     public static (TableKind Kind, IStoreObject Object) Decode(StoreAction action) => action.TargetCase switch
     {

@@ -1,6 +1,8 @@
 using Docker.Swarmkit.V1;
+using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
+using Skep.Store.Format;
 using Skep.Store.Tables;
 using Skep.Store.Transactions;
 
@@ -19,6 +21,7 @@ public sealed class WriteTransaction : IStoreView
     private readonly Timestamp _now;
     private readonly Dictionary<string, IStoreObject?>?[] _overlay = new Dictionary<string, IStoreObject?>?[Kinds];
     private readonly List<StoreAction> _actions = [];
+    private readonly Dictionary<int, TaskBase> _bases = [];
 
     internal WriteTransaction(StoreTables tables, IStoreView before, DateTimeOffset now)
     {
@@ -29,10 +32,15 @@ public sealed class WriteTransaction : IStoreView
     /// <summary>How many changes have been made.</summary>
     public int ChangeCount => _actions.Count;
 
-    /// <summary>About how many bytes the changes take in the log.</summary>
+    /// <summary>About how many bytes the changes take in the log, at most.</summary>
     public long SizeBytes { get; private set; }
 
     internal IReadOnlyList<StoreAction> Actions => _actions;
+
+    internal bool UpgradesFormat { get; private set; }
+
+    /// <summary>Switches the store to <see cref="StoreFormat.Compact"/> permanently. Every manager must support it.</summary>
+    public void UpgradeFormat() => UpgradesFormat = true;
 
     /// <summary>Adds an object. The store owns it from here on.</summary>
     /// <exception cref="StoreException">The id or the name is taken.</exception>
@@ -146,6 +154,10 @@ public sealed class WriteTransaction : IStoreView
         SizeBytes += later.SizeBytes;
     }
 
+    internal byte[] Encode(int format) => format == StoreFormat.Compact || UpgradesFormat
+        ? StoreFormat.Encode([.. _actions.Select((action, i) => StoreRecord.Of(action, _bases.GetValueOrDefault(i)))])
+        : new InternalRaftRequest { Action = { _actions } }.ToByteArray();
+
     private static string Word<T>() => typeof(T).Name.ToLowerInvariant();
 
     private static StoreException NotFound<T>(string id) => new(StoreErrorKind.NotFound, $"{Word<T>()} {id} not found");
@@ -189,6 +201,10 @@ public sealed class WriteTransaction : IStoreView
     private void Record<T>(StoreActionKind kind, T o)
         where T : class, IStoreObject
     {
+        if (o is SwarmTask task)
+        {
+            _bases[_actions.Count] = TaskBase.In(this, task);
+        }
         SizeBytes += o.CalculateSize() + 16;
         Overlay<T>()[o.Id] = o;
         _actions.Add(StoreActions.Encode(kind, o));

@@ -46,6 +46,7 @@ internal static class ClusterCommands
         CommandFactory.Make("inspect", "Inspect a cluster", InspectAsync, Words),
         CommandFactory.Make("ls", "List clusters", ListAsync, Filter, Quiet),
         ClusterMarkDownCommand.Make(),
+        ClusterFinalizeCommand.Make(),
         CommandFactory.Make("status", "Show the health of the managers, quorum, nodes and services", ClusterStatusCommand.RunAsync),
         ClusterUnlockCommand.Make(),
         ClusterUpgradeCommand.Make(),

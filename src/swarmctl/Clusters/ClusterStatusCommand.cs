@@ -32,6 +32,14 @@ internal static class ClusterStatusCommand
                 $"{(awaited.Hostname.Length > 0 ? awaited.Hostname : awaited.NodeId)} is not a manager "
                 + $"yet: {awaited.Why}");
         }
+        foreach (ManagerMember member in status.Members.Where(static m => m.Lagging))
+        {
+            s.Output.WriteLine($"{NameOf(status, member.NodeId)} lags behind the log: unless it has just started, check its disk and CPU");
+        }
+        if (status.CanFinalizeUpgrade)
+        {
+            s.Output.WriteLine(ClusterFinalizeCommand.Hint);
+        }
         if (status.MayBeStale)
         {
             s.Output.WriteLine(

@@ -33,6 +33,7 @@ public sealed class An_upgrade
 
         foreach (Daemon manager in c.Daemons)
         {
+            Assert.NotEqual(0, (await c.CtlAsync("cluster", "finalize-upgrade")).Exit);
             manager.Signal(Posix.Terminate);
             Assert.Equal(0, await manager.EndedAsync());
             manager.Program = Programs.Swarmd;
@@ -49,6 +50,28 @@ public sealed class An_upgrade
         Assert.Equal(
             Enumerable.Range(0, written).Select(i => $"{i}").Order(), (await client.GetChildrenAsync("/written")).Children.Order());
         TestContext.Current.TestOutputHelper?.WriteLine($"{written} writes, the longest took {longest.TotalSeconds:0.00} s");
+
+        await FinalizeAsync(c);
+        Assert.Equal(before, await TasksAsync(c));
+    }
+
+    private static async Task FinalizeAsync(SkepCluster c)
+    {
+        Task SaysAsync(string text) => Wait.Until(
+            $"cluster status says '{text}'", async () => (await c.CtlAsync("cluster", "status")).Output.Contains(text), c.LogsAsync);
+        await SaysAsync("swarmctl cluster finalize-upgrade");
+        await c.WrittenAsync(() => c.OkAsync("cluster", "finalize-upgrade"));
+        Assert.DoesNotContain("finalize-upgrade", await c.OkAsync("cluster", "status"), StringComparison.Ordinal);
+
+        // The earlier release still works as a worker, but not as a manager.
+        c.Join("worker", await c.WorkerTokenAsync());
+        await c.CreateAsync("compact", "exec sleep 100000", "--mode", "global");
+        await c.RunsAsync("compact", 4);
+        Assert.Contains("upgrade the node first", (await c.CtlAsync("node", "promote", "worker")).Errors, StringComparison.Ordinal);
+        await c.ReturnAsync(await c.KillLeaderAsync(), 3);
+        await c.RunsAsync("compact", 4);
+        c.JoinManager("late", await c.ManagerTokenAsync());
+        await SaysAsync("cannot read this cluster's store");
     }
 
     private static async Task<(string Id, int Pid)[]> TasksAsync(SkepCluster c) =>

@@ -46,12 +46,8 @@ internal sealed class DispatchFixture : IAsyncDisposable
     public async Task StartAsync()
     {
         Dispatcher.Start();
-        long deadline = Environment.TickCount64 + 20_000;
-        while (!IsRunning())
-        {
-            Assert.True(Environment.TickCount64 < deadline, "timed out: the dispatcher starts");
-            await Task.Yield();
-        }
+        Dispatcher.Feeds.Start();
+        await Dispatcher.UntilRunningAsync(CancellationToken.None).Within("the dispatcher starts");
     }
 
     /// <summary>Lets time pass tick by tick. The dispatcher takes a larger step of the clock for a pause of its process.</summary>
@@ -148,20 +144,8 @@ internal sealed class DispatchFixture : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Dispatcher.DisposeAsync();
+        await Dispatcher.Feeds.DisposeAsync();
         Store.Dispose();
-    }
-
-    private bool IsRunning()
-    {
-        try
-        {
-            Dispatcher.EnsureRunning();
-            return true;
-        }
-        catch (RpcException)
-        {
-            return false;
-        }
     }
 }
 

@@ -9,6 +9,23 @@ namespace Skep.Manager.Tests.Dispatch;
 public sealed class StatusReportTests
 {
     [Fact]
+    public async Task A_report_that_overtakes_its_tasks_assignment_at_the_leader_is_stored()
+    {
+        await using DispatchFixture f = await DispatchFixture.StartedAsync("n1");
+        string session = await f.RegisterAsync("n1");
+        Task report = Task.CompletedTask;
+
+        await f.Store.UpdateAsync(tx =>
+        {
+            tx.Create(new SwarmTask { Id = "t", NodeId = "n1", Status = new() { State = TaskState.Assigned } });
+            report = f.ReportAsync("n1", session, "t", TaskState.Running);
+        });
+
+        await report;
+        Assert.Equal(TaskState.Running, f.StateOf("t"));
+    }
+
+    [Fact]
     public async Task An_acknowledged_report_is_in_the_store_with_its_receiver_and_time()
     {
         await using DispatchFixture f = await DispatchFixture.StartedAsync("n1");

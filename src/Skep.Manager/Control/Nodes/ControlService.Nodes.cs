@@ -134,6 +134,10 @@ public sealed partial class ControlService
         {
             throw Refusal.Precondition($"node {node.Id} cannot become a manager: {reason}");
         }
+        else if (desired == NodeRole.Worker && wanted.DesiredRole == NodeRole.Manager)
+        {
+            Membership.FormatUpgrade.CheckNewManager(_store.Format, node.Id, SkepMark.VersionOf(node));
+        }
     }
 
     private void CheckRemoval(Node node, bool force)

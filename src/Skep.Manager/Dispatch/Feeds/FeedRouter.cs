@@ -7,16 +7,27 @@ namespace Skep.Manager.Dispatch.Feeds;
 /// <summary>
 /// Passes each change of the store to the streams of the affected nodes, so that one subscription serves thousands of streams.
 /// </summary>
-internal sealed class FeedRouter(int batch)
+internal sealed class FeedRouter(FeedInterest interest, int batch)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, List<NodeFeed>> _feeds = new(StringComparer.Ordinal);
     private readonly HashSet<NodeFeed> _touched = [];
 
-    /// <summary>Opens a feed. Read the store after this call, so that no change is missed.</summary>
-    public NodeFeed Open(string nodeId, FeedInterest interest)
+    public bool IsEmpty
     {
-        var feed = new NodeFeed(this, nodeId, interest, batch);
+        get
+        {
+            lock (_gate)
+            {
+                return _feeds.Count == 0;
+            }
+        }
+    }
+
+    /// <summary>Opens a feed. Read the store after this call, so that no change is missed.</summary>
+    public NodeFeed Open(string nodeId)
+    {
+        var feed = new NodeFeed(this, nodeId, batch);
         lock (_gate)
         {
             if (!_feeds.TryGetValue(nodeId, out List<NodeFeed>? ofNode))
@@ -48,15 +59,15 @@ internal sealed class FeedRouter(int batch)
             {
                 switch (change.Object)
                 {
-                    case SwarmTask task when !StableTask.IsOwnProgress(change.Old as SwarmTask, task):
+                    case SwarmTask task when interest == FeedInterest.Tasks && !StableTask.IsOwnProgress(change.Old as SwarmTask, task):
                         Note(task.NodeId, task.Id);
                         if (change.Old is SwarmTask old && old.NodeId != task.NodeId)
                         {
                             Note(old.NodeId, task.Id);
                         }
                         break;
-                    case Node node:
-                        Touch(node.Id, FeedInterest.Session);
+                    case Node node when interest == FeedInterest.Session:
+                        _touched.UnionWith(_feeds.GetValueOrDefault(node.Id) ?? []);
                         break;
                 }
             }
@@ -68,19 +79,7 @@ internal sealed class FeedRouter(int batch)
         }
     }
 
-    /// <summary>Wakes every session stream, because information for all nodes has changed.</summary>
-    public void WakeSessions()
-    {
-        lock (_gate)
-        {
-            foreach (NodeFeed feed in _feeds.Values.SelectMany(f => f).Where(f => f.Interest == FeedInterest.Session))
-            {
-                feed.Wake();
-            }
-        }
-    }
-
-    /// <summary>Makes every stream read the store again, because commits may have been missed.</summary>
+    /// <summary>Makes every stream read the store again.</summary>
     public void ResyncAll()
     {
         lock (_gate)
@@ -100,19 +99,8 @@ internal sealed class FeedRouter(int batch)
         }
         foreach (NodeFeed feed in ofNode)
         {
-            if (feed.Interest == FeedInterest.Tasks)
-            {
-                feed.Note(taskId);
-                _touched.Add(feed);
-            }
-        }
-    }
-
-    private void Touch(string nodeId, FeedInterest interest)
-    {
-        if (_feeds.TryGetValue(nodeId, out List<NodeFeed>? ofNode))
-        {
-            _touched.UnionWith(ofNode.Where(f => f.Interest == interest));
+            feed.Note(taskId);
+            _touched.Add(feed);
         }
     }
 }

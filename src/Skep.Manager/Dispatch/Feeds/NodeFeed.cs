@@ -14,7 +14,7 @@ internal enum FeedInterest
 /// Tells a stream that something has changed, and which tasks. It does not carry the objects: the stream reads them from the store. So a
 /// slow stream skips intermediate states, and its memory is limited by the node's number of tasks.
 /// </summary>
-internal sealed class NodeFeed(FeedRouter owner, string nodeId, FeedInterest interest, int batch) : IDisposable
+internal sealed class NodeFeed(FeedRouter owner, string nodeId, int batch) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly Signal _changed = new();
@@ -23,8 +23,6 @@ internal sealed class NodeFeed(FeedRouter owner, string nodeId, FeedInterest int
     private bool _everything;
 
     public string NodeId => nodeId;
-
-    public FeedInterest Interest => interest;
 
     /// <summary>Records a changed task. Call <see cref="Wake"/> after the whole commit is recorded.</summary>
     public void Note(string taskId)

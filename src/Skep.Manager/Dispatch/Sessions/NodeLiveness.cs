@@ -44,6 +44,10 @@ internal sealed class NodeLiveness(int gracePeriods)
     public void Inherit(string nodeId, TimeSpan now, TimeSpan period) =>
         _nodes[nodeId] = new() { LastHeartbeatAt = now, Period = period, IsInherited = true };
 
+    /// <summary>The inherited nodes that are late with their first call.</summary>
+    public IEnumerable<string> Unheard(TimeSpan now) =>
+        _nodes.Where(n => n.Value.IsInherited && n.Value.IsLate(now)).Select(static n => n.Key);
+
     /// <summary>Records that a node is alive, and when its next heartbeat is due.</summary>
     public void Expect(string nodeId, TimeSpan now, TimeSpan period)
     {

@@ -8,12 +8,15 @@ namespace Skep.Manager.Dispatch.Sessions;
 /// </summary>
 internal sealed class NodeSessions(DispatcherOptions options, Random random)
 {
+    private const int MaxIdChars = 64;
+
     /// <summary>After a pause of this manager that is this long, agents may have lost their sessions.</summary>
     public static readonly TimeSpan LongPause = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, NodeSession> _sessions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Registrations> _registrations = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _resumable = new(StringComparer.Ordinal);
     private readonly ListeningClock _clock = new();
     private readonly NodeLiveness _liveness = new(options.GracePeriods);
     private readonly ExpiryQueue _down = new();
@@ -38,17 +41,37 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         }
     }
 
-    /// <summary>Expects the nodes of the previous leader to register.</summary>
-    public void Inherit(IReadOnlyCollection<string> nodeIds, TimeSpan now)
+    /// <summary>Expects the nodes of the previous leader to register, or to resume their sessions.</summary>
+    public void Inherit(IReadOnlyCollection<string> nodeIds, IEnumerable<string> resumable, TimeSpan now)
     {
         lock (_gate)
         {
+            _resumable.UnionWith(resumable);
             _clock.Start(now);
             TimeSpan period = HeartbeatPeriods.Mean(_configuredPeriod, nodeIds.Count);
             foreach (string nodeId in nodeIds)
             {
                 _liveness.Inherit(nodeId, _clock.At(now), period);
             }
+        }
+    }
+
+    /// <summary>Whether an inherited node has neither resumed its session, nor begun to register, nor gone down.</summary>
+    public bool IsResumable(string nodeId)
+    {
+        lock (_gate)
+        {
+            return _resumable.Contains(nodeId) && _liveness.Contains(nodeId);
+        }
+    }
+
+    /// <summary>Accepts the first session that an inherited node names. That does not count as a heartbeat.</summary>
+    public bool TryResume(string nodeId, string sessionId)
+    {
+        lock (_gate)
+        {
+            return sessionId.Length is > 0 and <= MaxIdChars && IsResumable(nodeId) && _resumable.Remove(nodeId)
+                && _sessions.TryAdd(nodeId, new(nodeId, sessionId));
         }
     }
 
@@ -62,6 +85,7 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
             TimeSpan period = HeartbeatPeriods.Around(mean, options.HeartbeatEpsilon, random);
             _liveness.Expect(nodeId, _clock.At(now), period);
             _down.Remove(nodeId);
+            _resumable.Remove(nodeId);
             return period;
         }
     }
@@ -179,6 +203,15 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
                     nodeId,
                     wasHeld ? NodeMessages.DownAfterHold : session is null ? NodeMessages.DownUnregistered : NodeMessages.Down));
             }
+
+            // The previous leader may have given the node a longer period. Without its session, it registers before it is overdue.
+            foreach (string nodeId in _liveness.Unheard(_clock.At(now)))
+            {
+                if (_sessions.Remove(nodeId, out NodeSession? session))
+                {
+                    ending.Add(session);
+                }
+            }
             check = new(down, _liveness.TakeChanged(), skipped, _clock.Pause);
         }
         ending.ForEach(static session => session.End(Refusals.NotRegistered));
@@ -235,6 +268,7 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         {
             ending = [.. _sessions.Values];
             _sessions.Clear();
+            _resumable.Clear();
             _registrations.Clear();
             _liveness.Clear();
             _down.Clear();

@@ -31,6 +31,7 @@ internal sealed class RouterSession(
     private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(30);
 
     private volatile bool _isConnected;
+    private bool _hasWorked;
     private bool _needsNotice = true;
     private string _logged = "";
 
@@ -63,9 +64,14 @@ internal sealed class RouterSession(
             SessionChannel session = await sessions.CurrentAsync(ct);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, session.Ended);
             long began = time.GetTimestamp();
+            _hasWorked = false;
             Exception error = await WatchAsync(session.Calls, either.Token);
             ct.ThrowIfCancellationRequested();
-            failures = session != previous || time.GetElapsedTime(began) >= StableAfter ? 1 : failures;
+
+            // The session outlasts elections, and each of them ends a stream that worked.
+            failures = session != previous || (_hasWorked && error is RpcException) || time.GetElapsedTime(began) >= StableAfter
+                ? 1
+                : failures;
             previous = session;
 
             // A new session may have another leader, so it ends the delay. A session that has ended is offered for a moment longer.
@@ -169,7 +175,7 @@ internal sealed class RouterSession(
             {
                 RouterLog.Connected(logger, feed.CertificateCount);
             }
-            (_isConnected, _needsNotice, _logged) = (true, false, "");
+            (_isConnected, _hasWorked, _needsNotice, _logged) = (true, true, false, "");
             await outbox.WriteAsync(new() { AppliedSequence = update.Sequence }, ct);
             foreach (string taskId in update.DrainTaskIds)
             {

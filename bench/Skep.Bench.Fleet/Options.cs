@@ -8,16 +8,19 @@ internal sealed class Options(ParseResult parsed)
     private static readonly Option<int> NodesFlag = Number("--nodes", "Simulated nodes; each fits 160 tasks", 1_000, 1, 15_000);
     private static readonly Option<int> TasksFlag = Number("--tasks", "Tasks of all services together", 20_000, 20, 1_000_000);
     private static readonly Option<int> ReplicasFlag = Number("--replicas", "Tasks of each service", 100, 1, 1_000_000);
+    private static readonly Option<int> NetworksFlag = Number("--networks", "Overlay networks, each service on one", 0, 0, 1_000);
     private static readonly Option<int> ManagersFlag = Number("--managers", "Skep's managers", 3, 1, 7);
     private static readonly Option<int> SecondsFlag = Number("--seconds", "How long a steady state is measured", 10, 1, 3_600);
 
-    public static IEnumerable<Option> Flags => [NodesFlag, TasksFlag, ReplicasFlag, ManagersFlag, SecondsFlag];
+    public static IEnumerable<Option> Flags => [NodesFlag, TasksFlag, ReplicasFlag, NetworksFlag, ManagersFlag, SecondsFlag];
 
     public int Nodes => parsed.GetValue(NodesFlag);
 
     public int Tasks => parsed.GetValue(TasksFlag);
 
     public int Replicas => parsed.GetValue(ReplicasFlag);
+
+    public int Networks => parsed.GetValue(NetworksFlag);
 
     public int Managers => parsed.GetValue(ManagersFlag);
 

@@ -52,6 +52,7 @@ internal static class ScaleBench
     {
         int Share(int percent) => options.Tasks * percent / 100;
         await rig.JoinAsync(options.Nodes);
+        await rig.CreateNetworksAsync(options.Networks);
         await rig.DeployAsync(options.Tasks - Paced.Sum(p => Share(p.Percent)));
         foreach ((int percent, int perSecond) in Paced)
         {
@@ -63,8 +64,7 @@ internal static class ScaleBench
     private static async Task<string> RecoverAsync(Rig rig, ManagerGroup group, int leader, CancellationToken ct)
     {
         int arrivals = rig.Deployment.Arrivals;
-        int[] lost = [.. rig.Fleet.Agents.Select(static a => a.LostSessions)];
-        IEnumerable<bool> areBack = rig.Fleet.Agents.Select((agent, i) => agent.LostSessions > lost[i] && agent.IsConnected);
+        string address = Target.Of(group).Addresses[leader];
         var clock = Stopwatch.StartNew();
         group.Kill(leader);
 
@@ -76,7 +76,7 @@ internal static class ScaleBench
             return true;
         }, ct);
         double write = clock.Elapsed.TotalSeconds;
-        await Wait.UntilAsync("all new sessions", () => !areBack.Contains(false), ct);
+        await Wait.UntilAsync("all new sessions", () => rig.Fleet.Agents.All(a => a.IsConnected && a.Manager != address), ct);
         double last = clock.Elapsed.TotalSeconds;
         await Wait.UntilAnsweredAsync("all tasks to run", () => rig.Deployment.RunsAsync(survivor, ct), ct);
         return $"a write after {write:0.0} s, all nodes back after {last:0.0} s, {rig.Deployment.Arrivals - arrivals:N0} tasks replaced";

@@ -16,6 +16,13 @@ internal sealed class Measurements(IOrchestrator system)
     public static Task UntilAsync(string what, Func<Task<bool>> isSo, int everyMs = 5) =>
         Machine.UntilAsync(what, TimeSpan.FromMinutes(5), TimeSpan.FromMilliseconds(everyMs), isSo);
 
+    public async Task<(double OneCaller, double ManyCallers)> WriteRatesAsync()
+    {
+        await system.StartAsync();
+        int leader = await system.LeaderAsync();
+        return (await WritesPerSecondAsync(leader, callers: 1, seconds: 3), await WritesPerSecondAsync(leader, callers: 64, seconds: 3));
+    }
+
     public async Task<List<Result>> RunAsync()
     {
         await TimeAsync("cold start to the first write", async () =>

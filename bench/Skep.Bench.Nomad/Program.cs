@@ -1,6 +1,6 @@
 // Measures Skep and Nomad in turns: three servers that also run tasks, as plain processes. Each turn has its own namespaces, with only a
 // loopback. Needs root, ./run --build (or SKEP_BIN), iproute2, and nomad in the PATH.
-// usage: Skep.Bench.Nomad [--rounds 3]
+// usage: Skep.Bench.Nomad [--rounds 3 | --slow-disk]
 using System.Globalization;
 using System.Text.Json;
 using Skep.Bench.Nomad;
@@ -15,10 +15,28 @@ if (args is [OwnNamespaces.Flag, string name, string resultFile])
     return 0;
 }
 
+// Skep alone. strace delays the log's synchronous writes by 5 ms.
+if (args is ["--slow-disk"])
+{
+    DirectoryInfo state = Directory.CreateTempSubdirectory("skep-bench-");
+    Environment.SetEnvironmentVariable("TMPDIR", state.FullName);
+    int exit = await OwnNamespaces.RunAsync(args);
+    state.Delete(recursive: true);
+    return exit;
+}
+if (args is [OwnNamespaces.Flag, "--slow-disk"])
+{
+    var slow = new SkepCluster(
+        "strace", "-f", "--seccomp-bpf", "-o/dev/null", "--trace=pwrite64,pwritev", "--inject=pwrite64,pwritev:delay_exit=5ms");
+    (double one, double many) = await new Measurements(slow).WriteRatesAsync();
+    Console.WriteLine($"writes per second: {one:N0} with 1 caller, {many:N0} with 64 ({many / one:0.0} x)");
+    return 0;
+}
+
 int rounds = 3;
 if (args.Length > 0 && (args is not ["--rounds", string text] || !int.TryParse(text, out rounds) || rounds < 1))
 {
-    Console.Error.WriteLine("usage: Skep.Bench.Nomad [--rounds 3]");
+    Console.Error.WriteLine("usage: Skep.Bench.Nomad [--rounds 3 | --slow-disk]");
     return 255;
 }
 

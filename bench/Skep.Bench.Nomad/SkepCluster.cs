@@ -6,14 +6,15 @@ using Skep.Bench.Shared;
 namespace Skep.Bench.Nomad;
 
 /// <summary>Skep, with process tasks. A write creates a config.</summary>
-internal sealed class SkepCluster : IOrchestrator
+/// <param name="wrapper">A command prefix for the managers.</param>
+internal sealed class SkepCluster(params string[] wrapper) : IOrchestrator
 {
     private static readonly ByteString Data = ByteString.CopyFrom(new byte[128]);
 
     private readonly HashSet<string> _services = [];
     private ManagerGroup _group = null!;
 
-    public async Task StartAsync() => _group = await ManagerGroup.StartAsync(IOrchestrator.Servers);
+    public async Task StartAsync() => _group = await ManagerGroup.StartAsync(IOrchestrator.Servers, wrapperOf: _ => wrapper);
 
     public Task UntilNodesAreReadyAsync() => Measurements.UntilAsync("the nodes", async () =>
         (await _group.ControlOf(0).ListNodesAsync(new())).Nodes.All(static n => n.Status.State == NodeStatus.Types.State.Ready));

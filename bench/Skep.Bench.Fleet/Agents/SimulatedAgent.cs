@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging.Abstractions;
+using Skep.Agent.Endpoints;
 using Skep.Agent.Session;
 using Skep.Identity;
 using Skep.Identity.Files;
@@ -22,6 +23,12 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
     /// <summary>Whether it has a session, and has received its tasks in it.</summary>
     public bool IsConnected { get; private set; }
 
+    /// <summary>The address of its latest manager.</summary>
+    public string Manager { get; private set; } = "";
+
+    /// <summary>The size of all updates of the endpoint table so far.</summary>
+    public long TableBytes { get; private set; }
+
     public int LostSessions { get; private set; }
 
     /// <summary>Why it lost its latest session.</summary>
@@ -37,6 +44,7 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
             await Task.Delay(responding is null ? backoff.NextDelay() : TimeSpan.Zero);
             await connecting.WaitAsync();
             KnownManager manager = responding ?? remotes.Select()!;
+            Manager = manager.Address;
             var registered = new TaskCompletionSource();
             Task session = SessionAsync(manager, registered.SetResult);
             await Task.WhenAny(registered.Task, session);
@@ -90,17 +98,17 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
         return Task.CompletedTask;
     }
 
-    // These calls load the managers as a real agent's do. Log and shell requests are ignored, and Docker Swarm implements only the first
-    // call, so their failure does not end the session.
+    // These calls load the managers as a real agent's do. Log and shell requests are ignored. Docker Swarm implements only the first call,
+    // and only that one ends the session.
     private Task[] Beside(GrpcChannel channel, CancellationToken ct) =>
     [
+        IgnoreAsync(new LogBroker.LogBrokerClient(channel).ListenSubscriptions(new(), cancellationToken: ct)),
         Task.WhenAll(
-            IgnoreAsync(new LogBroker.LogBrokerClient(channel).ListenSubscriptions(new(), cancellationToken: ct)),
             IgnoreAsync(new TaskConnections.TaskConnectionsClient(channel).Listen(new(), cancellationToken: ct)),
             new NodeHealth.NodeHealthClient(channel).ReportAsync(new(), cancellationToken: ct).ResponseAsync,
             ReportUsageAsync(new(channel), ct),
-            FollowEndpointsAsync(new(channel), ct),
-            Task.Delay(Timeout.Infinite, ct)),
+            new EndpointSession(static () => true, CountAsync, static _ => { }, TimeProvider.System, Random.Shared, NullLogger.Instance)
+                .RunAsync(new(channel), ct)),
     ];
 
     private static async Task IgnoreAsync<T>(AsyncServerStreamingCall<T> call)
@@ -114,14 +122,10 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
         }
     }
 
-    private static async Task FollowEndpointsAsync(Endpoints.EndpointsClient client, CancellationToken ct)
+    private Task CountAsync(EndpointUpdate update, CancellationToken ct)
     {
-        using AsyncDuplexStreamingCall<EndpointAck, EndpointUpdate> call = client.Watch(cancellationToken: ct);
-        await call.RequestStream.WriteAsync(new(), ct);
-        await foreach (EndpointUpdate update in call.ResponseStream.ReadAllAsync(ct))
-        {
-            await call.RequestStream.WriteAsync(new() { Sequence = update.Sequence }, ct);
-        }
+        TableBytes += update.CalculateSize();
+        return Task.CompletedTask;
     }
 
     private async Task ReportUsageAsync(Usage.UsageClient client, CancellationToken ct)
@@ -129,7 +133,10 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
         for (TimeSpan pause = UsagePeriod * Random.Shared.NextDouble(); ; pause = UsagePeriod)
         {
             await Task.Delay(pause, ct);
-            await client.ReportAsync(machine.Measure(), cancellationToken: ct);
+
+            // As on a real node, the next report replaces one that failed.
+            Task sent = client.ReportAsync(machine.Measure(), cancellationToken: ct).ResponseAsync;
+            await sent.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

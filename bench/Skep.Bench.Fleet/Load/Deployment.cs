@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Numerics;
 using Docker.Swarmkit.V1;
 
 namespace Skep.Bench.Fleet.Load;
@@ -17,6 +18,7 @@ internal sealed class Deployment(int replicas)
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly ConcurrentDictionary<string, TimeSpan> _dueByName = [];
     private readonly ConcurrentDictionary<(string Service, ulong Slot), double> _placementMs = [];
+    private readonly List<string> _networkIds = [];
     private int _arrivals;
 
     public ConcurrentQueue<string> ServiceIds { get; } = [];
@@ -33,6 +35,22 @@ internal sealed class Deployment(int replicas)
         if (_dueByName.TryGetValue(task.ServiceAnnotations.Name, out TimeSpan due))
         {
             _placementMs.TryAdd((task.ServiceId, task.Slot), (_clock.Elapsed - due).TotalMilliseconds);
+        }
+    }
+
+    /// <summary>Creates overlay networks, which divide 10.0.0.0/8. Later services are attached to them in turn.</summary>
+    public async Task CreateNetworksAsync(Control.ControlClient control, int count, CancellationToken ct)
+    {
+        int bits = BitOperations.Log2((uint)count) + 1;
+        for (int i = 1; i <= count; i++)
+        {
+            int start = i << (16 - bits);
+            var spec = new NetworkSpec
+            {
+                Annotations = new() { Name = $"net-{i}" },
+                Ipam = new() { Configs = { new IPAMConfig { Subnet = $"10.{start >> 8}.{start & 255}.0/{8 + bits}" } } },
+            };
+            _networkIds.Add((await control.CreateNetworkAsync(new() { Spec = spec }, cancellationToken: ct)).Network.Id);
         }
     }
 
@@ -82,7 +100,7 @@ internal sealed class Deployment(int replicas)
         (await control.ListServiceStatusesAsync(new() { Services = { ids } }, cancellationToken: ct))
             .Statuses.Sum(static s => (long)s.RunningTasks);
 
-    private static ServiceSpec Spec(int number, int tasks) => new()
+    private ServiceSpec Spec(int number, int tasks) => new()
     {
         Annotations = new() { Name = $"app-{number:0000}", Labels = { ["team"] = $"team-{number % Teams}" } },
         Replicated = new() { Replicas = (ulong)tasks },
@@ -94,6 +112,7 @@ internal sealed class Deployment(int replicas)
                 Args = { "--listen", ":8080" },
                 Env = { "LOG_LEVEL=info", $"DATABASE=postgres://db.example/app-{number}" },
             },
+            Networks = { _networkIds is [] ? [] : [new NetworkAttachmentConfig { Target = _networkIds[number % _networkIds.Count] }] },
             Resources = new() { Reservations = new() { NanoCpus = 100_000_000, MemoryBytes = 256 << 20 } },
 
             // The managers' own agents are real.

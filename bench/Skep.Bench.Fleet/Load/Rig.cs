@@ -7,7 +7,7 @@ namespace Skep.Bench.Fleet.Load;
 /// <summary>A fleet and its services. Prints the cost of each phase.</summary>
 internal sealed class Rig
 {
-    /// <summary>Each failure causes eight store changes, so this rate yields 100 changes per second.</summary>
+    /// <summary>Each failure causes about eight store changes, so this rate yields 100 changes per second.</summary>
     public const double FailuresPerSecond = 12.5;
 
     private readonly Target _target;
@@ -31,6 +31,8 @@ internal sealed class Rig
         await Wait.UntilAsync("all sessions", () => Fleet.Agents.All(static a => a.IsConnected), _ct);
         return "";
     });
+
+    public Task CreateNetworksAsync(int count) => Deployment.CreateNetworksAsync(_target.Control, count, _ct);
 
     /// <summary>Places tasks, and waits until the managers report all as running.</summary>
     public Task DeployAsync(int tasks, double perSecond = double.PositiveInfinity) =>
@@ -56,6 +58,7 @@ internal sealed class Rig
     {
         var before = _target.Pids.Append(Environment.ProcessId).ToDictionary(static pid => pid, Machine.CpuSeconds);
         int[] lostBefore = [.. Fleet.Agents.Select(static a => a.LostSessions)];
+        long tableBytes = Fleet.Agents.Sum(static a => a.TableBytes);
         var clock = Stopwatch.StartNew();
         Task<string> running = run();
         TimeSpan lag = await LongestLagAsync(running);
@@ -66,6 +69,10 @@ internal sealed class Rig
             $"{name,-34} {clock.Elapsed.TotalSeconds,6:0.0} {string.Join(' ', _target.Pids.Select(Cpu)),20} "
             + $"{Cpu(Environment.ProcessId),7} {lag.TotalSeconds,6:0.0} "
             + $"{string.Join(' ', _target.Pids.Select(static p => $"{Machine.RssMb(p),5:0}")),17}  {result}");
+        if (Fleet.Agents.Sum(static a => a.TableBytes) - tableBytes is > 1_000_000 and var bytes)
+        {
+            Console.WriteLine($"  {bytes / 1e6:N0} MB of endpoint updates");
+        }
         IEnumerable<SimulatedAgent> lost = Fleet.Agents.Where((agent, i) => agent.LostSessions > lostBefore.ElementAtOrDefault(i));
         foreach ((string reason, int count) in lost.CountBy(static a => a.WhyLost).OrderByDescending(static r => r.Value).Take(3))
         {

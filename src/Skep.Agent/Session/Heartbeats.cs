@@ -37,10 +37,12 @@ internal sealed class Heartbeats(
 
     /// <summary>
     /// When a heartbeat is late. It grows with the period, and so with the cluster: after a short pause of the leader, the TLS handshakes
-    /// of thousands of agents with the other managers would make all further heartbeats late.
+    /// of thousands of agents with the other managers would make all further heartbeats late. With a short period, it leaves one period
+    /// for the other managers before the node is overdue.
     /// </summary>
-    public static TimeSpan LateAfter(TimeSpan period) =>
-        TimeSpan.FromTicks(Math.Clamp((period - ProbeTime - HeadStart).Ticks, MinLateAfter.Ticks, MaxLateAfter.Ticks));
+    public static TimeSpan LateAfter(TimeSpan period) => period < MinLateAfter
+        ? (period > HeadStart ? period : HeadStart)
+        : TimeSpan.FromTicks(Math.Clamp((period - ProbeTime - HeadStart).Ticks, MinLateAfter.Ticks, MaxLateAfter.Ticks));
 
     /// <summary>Whether an error is the leader's statement that it does not have the session.</summary>
     public static bool IsUnknownSession(RpcException e) => e.StatusCode is StatusCode.NotFound or StatusCode.InvalidArgument;

@@ -64,7 +64,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             MoreTasks = (uint)(troubled.Count - shown.Count),
         };
         explanation.Reasons.Add(ServiceWideReasons(service, count));
-        explanation.Reasons.Add(Summed(shown).Take(MaxReasons));
+        explanation.Reasons.Add(Summed(shown, isSample: troubled.Count > MaxTasks).Take(MaxReasons));
         explanation.Reasons.Add(LeftBehind(service).Take(MaxReasons));
         explanation.Reasons.Add(ServiceWarnings.OfInactiveLabels(service).Select(warning => new Reason
         {
@@ -291,7 +291,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         return !cluster.Nodes.Any(eligibility.IsFor);
     }
 
-    private static IEnumerable<Reason> Summed(List<TaskExplanation> explained)
+    private static IEnumerable<Reason> Summed(List<TaskExplanation> explained, bool isSample)
     {
         foreach (IGrouping<(Kind, string), (TaskExplanation Task, Reason Reason)> group in explained
             .SelectMany(t => t.Reasons.Select(r => (Task: t, Reason: r)))
@@ -300,7 +300,8 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         {
             (TaskExplanation task, Reason first) = group.First();
             Reason reason = first.Clone();
-            reason.Summary = group.Count() == 1 ? $"{task.Name}: {first.Summary}" : $"{group.Count()} tasks: {first.Summary}";
+            reason.Summary = group.Count() == 1 ? $"{task.Name}: {first.Summary}"
+                : $"{group.Count()}{(isSample ? " or more" : "")} tasks: {first.Summary}";
             reason.TaskId = group.Count() == 1 ? task.TaskId : "";
             yield return reason;
         }

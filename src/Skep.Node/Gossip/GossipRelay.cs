@@ -70,12 +70,11 @@ internal sealed partial class GossipRelay(
             static source => ((CancellationTokenSource)source!).Cancel(), timeout, RetryPause, Timeout.InfiniteTimeSpan) : null;
         try
         {
-            for (bool changed = false; !changed;)
+            await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(timeout.Token))
             {
-                StoreCommit commit = await subscription.Commits.ReadAsync(timeout.Token);
-                foreach (StoreChange change in commit.Changes)
+                if (commit.Changes.Aggregate(false, (changed, change) => engines.Note(change) || changed))
                 {
-                    changed |= engines.Note(change);
+                    return;
                 }
             }
         }

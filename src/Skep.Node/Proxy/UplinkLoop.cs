@@ -87,7 +87,7 @@ internal sealed partial class UplinkLoop(
                 LogDisconnected(Logger, e.Status.Detail);
                 await Task.Delay(MinBypass, Time, ct);
             }
-            catch (Exception e) when (e is RpcException or TimeoutException or IOException && !ct.IsCancellationRequested)
+            catch (Exception e) when (e is RpcException or TimeoutException or IOException)
             {
                 LogDisconnected(Logger, e.Message);
             }

@@ -10,6 +10,7 @@ internal sealed partial class LogEngine
         long start = writer.EndBytes;
         Frame(writer, records);
         long began = _options.Time.GetTimestamp();
+        Volatile.Write(ref _syncingSince, began);
         bool isDurable;
         try
         {
@@ -21,6 +22,7 @@ internal sealed partial class LogEngine
             // used again, so the part that may have been written is wiped, and the next append begins a new segment.
             Wipe(writer.Segment.File, start, _buffer.WrittenCount);
             _abandonSegment = true;
+            Volatile.Write(ref _syncingSince, 0);
             throw new LogFullException(Directory, e);
         }
 
@@ -31,6 +33,7 @@ internal sealed partial class LogEngine
 
         Syncs++;
         LastSyncTime = _options.Time.GetElapsedTime(began);
+        Volatile.Write(ref _syncingSince, 0);
         Take(writer.Segment, records);
         EndAt(writer.Segment, writer.EndBytes);
     }

@@ -18,6 +18,7 @@ internal sealed partial class LogEngine : IDisposable
     private readonly List<FrameHeader> _frames = [];
     private SegmentWriter? _writer;
     private bool _abandonSegment;
+    private long _syncingSince;
     private long _writtenBytes;
 
     private LogEngine(IDisk disk, LogEngineOptions options)
@@ -31,8 +32,14 @@ internal sealed partial class LogEngine : IDisposable
 
     public long Syncs { get; private set; }
 
-    /// <summary>How long the write and the sync of the last append took.</summary>
-    public TimeSpan LastSyncTime { get; private set; }
+    /// <summary>How long the write and the sync of the last append took, or those in progress if that is longer.</summary>
+    public TimeSpan LastSyncTime
+    {
+        get => Volatile.Read(ref _syncingSince) is not 0 and var since && _options.Time.GetElapsedTime(since) > field
+            ? _options.Time.GetElapsedTime(since)
+            : field;
+        private set;
+    }
 
     public string Directory => _disk.Directory;
 

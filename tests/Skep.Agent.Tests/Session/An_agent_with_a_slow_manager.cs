@@ -58,7 +58,8 @@ public sealed class An_agent_with_a_slow_manager : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(0.1, 2)]
+    [InlineData(0.1, 0.5)]
+    [InlineData(1, 1)]
     [InlineData(5.5, 2)]
     [InlineData(20, 16.5)]
     [InlineData(3_600, 20)]

@@ -19,6 +19,7 @@ public sealed class A_worker_of_a_follower
         Daemon worker = c.Join("worker", await c.WorkerTokenAsync());
         await c.ReadyAsync(4);
         Bystanders tasks = await Bystanders.StartAsync(c, 1, OnWorker);
+        await ReportsOfAnySizeArriveAsync(c);
         int logged = worker.Log.Length;
 
         await leader.KillAsync();
@@ -67,6 +68,16 @@ public sealed class A_worker_of_a_follower
         Assert.Equal(1, await SmallCluster.MetricAsync(follower, "skep_dispatcher_bypassed"));
         disk.Free();
         await tasks.AreUnharmedAsync();
+    }
+
+    private static async Task ReportsOfAnySizeArriveAsync(SkepCluster c)
+    {
+        using Grpc.Net.Client.GrpcChannel channel = SkepCluster.ChannelTo(c.Socket);
+        var usage = new V1.Usage.UsageClient(channel);
+        foreach (int bytes in (int[])[0, 200_000, 3_000_000])
+        {
+            Assert.NotNull(await usage.ReportAsync(new() { Tasks = { new V1.TaskUsage { TaskId = new('x', bytes) } } }));
+        }
     }
 
     private static Task SaysAsync(SkepCluster c, string text, params string[] command) => Wait.Until(

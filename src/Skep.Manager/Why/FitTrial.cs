@@ -79,7 +79,9 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
             List<(NodeState, int)> placement = [.. added];
             fleet.Read(f => Reserve(f, placement));
         }
-        response.Reason = response.FittingTasks < response.WantedTasks ? ShortageExplainer.Explain(task, full()) : null;
+        response.Reason = response.FittingTasks < response.WantedTasks
+            ? ShortageExplainer.Explain(task, full(), omitsNodes: IsGlobal && response.FittingTasks > 0)
+            : null;
         _planned.Shares = fleet.Read(f => KeepWithinRole(response, f.Roles));
         return response;
     }

@@ -10,7 +10,8 @@ internal static class ShortageExplainer
     /// <summary>Explains why none of the nodes accepts another task.</summary>
     /// <param name="task">The requirements of each task.</param>
     /// <param name="nodes">The nodes, including the tasks that did fit.</param>
-    public static Reason Explain(TaskRequirements task, IReadOnlyCollection<NodeState> nodes)
+    /// <param name="omitsNodes">Whether nodes on which a task fits are left out, as for a global service.</param>
+    public static Reason Explain(TaskRequirements task, IReadOnlyCollection<NodeState> nodes, bool omitsNodes = false)
     {
         if (PlacementExplainer.ForVolume(task, nodes) is { } waiting)
         {
@@ -31,10 +32,12 @@ internal static class ShortageExplainer
             .First().Key;
         List<NodeState> refusing = [.. byFilter[filter]];
         FilterExplanation explanation = PlacementExplainer.Explain(filter, task, refusing);
+        string no = omitsNodes ? "no other ready node"
+            : byFilter.Count(static g => g.Key != FeasibilityFilters.Ready) > 1 ? "no otherwise suitable node" : "no ready node";
         return new()
         {
             Kind = Reason.Types.Kind.NoNode,
-            Summary = Sentence(filter, task, refusing, explanation, byFilter.Count(static g => g.Key != FeasibilityFilters.Ready) > 1),
+            Summary = Sentence(filter, task, refusing, explanation, no),
             Mend = explanation.Mend,
             Filters = { explanation },
         };
@@ -46,9 +49,8 @@ internal static class ShortageExplainer
             : Feasibility.FirstFailure(task, node, FeasibilityFilters.Usage);
 
     private static string Sentence(
-        FeasibilityFilters filter, TaskRequirements task, List<NodeState> nodes, FilterExplanation explanation, bool othersLackOther)
+        FeasibilityFilters filter, TaskRequirements task, List<NodeState> nodes, FilterExplanation explanation, string no)
     {
-        string no = othersLackOther ? "no otherwise suitable node" : "no ready node";
         return filter switch
         {
             FeasibilityFilters.Ready => $"no node accepts new tasks: {explanation.Summary}",

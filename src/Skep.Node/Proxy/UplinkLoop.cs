@@ -21,6 +21,9 @@ internal sealed partial class UplinkLoop(
     TimeProvider time,
     ILogger<UplinkLoop> logger) : ManagerLoop(time, logger)
 {
+    // Each election causes a few failures. This many take about 10 s.
+    private const int FailuresToWarn = 10;
+
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
@@ -84,12 +87,12 @@ internal sealed partial class UplinkLoop(
             {
                 // The leader runs 0.2.0, or does not count this node as a manager.
                 current.Set(null);
-                LogDisconnected(Logger, e.Status.Detail);
+                LogDisconnected(Logger, LogLevel.Debug, e.Status.Detail);
                 await Task.Delay(MinBypass, Time, ct);
             }
             catch (Exception e) when (e is RpcException or TimeoutException or IOException)
             {
-                LogDisconnected(Logger, e.Message);
+                LogDisconnected(Logger, failures == FailuresToWarn ? LogLevel.Warning : LogLevel.Debug, e.Message);
             }
             await Task.Delay(Backoff.After(failures, FirstDelay, MaxDelay), Time, ct);
         }
@@ -139,6 +142,6 @@ internal sealed partial class UplinkLoop(
             + "Check this manager's disk and CPU")]
     private static partial void LogLagging(ILogger logger);
 
-    [LoggerMessage(EventId = 2283, Level = LogLevel.Debug, Message = "The stream for agents' calls to the leader failed: {Reason}")]
-    private static partial void LogDisconnected(ILogger logger, string reason);
+    [LoggerMessage(EventId = 2283, Message = "The stream for agents' calls to the leader failed: {Reason}")]
+    private static partial void LogDisconnected(ILogger logger, LogLevel level, string reason);
 }

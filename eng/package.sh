@@ -114,5 +114,6 @@ add_manual
 add_licences
 install -D -m 644 packaging/swarmd.service "$work/usr/lib/systemd/system/swarmd.service"
 install -D -m 644 packaging/grafana/skep.json "$work/usr/share/skep/grafana/skep.json"
+install -D -m 644 packaging/prometheus/skep.rules.yml "$work/usr/share/skep/prometheus/skep.rules.yml"
 make_deb
 make_tarball

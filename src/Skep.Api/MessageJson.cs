@@ -19,11 +19,14 @@ public static class MessageJson
     public static JsonParser Parser { get; } = new(JsonParser.Settings.Default.WithTypeRegistry(Known));
 
     /// <summary>Writes a message without the passwords of registries.</summary>
-    public static string Format(IMessage message)
+    public static string Format(IMessage message) => Formatter.Format(Redact(message));
+
+    /// <summary>A copy with only what the JSON shows.</summary>
+    public static IMessage Redact(IMessage message)
     {
         IMessage shown = message.Descriptor.Parser.ParseFrom(message.ToByteArray());
         Prepare(shown);
-        return Formatter.Format(shown);
+        return shown;
     }
 
     private static void Prepare(object? value)

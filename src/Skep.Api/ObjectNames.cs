@@ -6,6 +6,13 @@ namespace Skep.Api;
 /// <summary>Builds names for objects that have none of their own (source: moby/swarmkit api/naming).</summary>
 public static class ObjectNames
 {
+    /// <summary>What <see cref="IsPlain"/> accepts, for errors.</summary>
+    public const string PlainRule = "1 to 64 ASCII letters, digits or . _ -, starting with a letter or digit";
+
+    /// <summary>Whether a name is valid for a token or a receiver of alerts.</summary>
+    public static bool IsPlain(string name) => name.Length is > 0 and <= 64 && char.IsAsciiLetterOrDigit(name[0])
+        && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');
+
     /// <summary>The runtime of tasks that are containers.</summary>
     public const string ContainerRuntime = "container";
 

@@ -2,8 +2,10 @@ using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Identity;
 using Skep.Identity.Keys;
+using Skep.Manager.Alerts;
 using Skep.Manager.Allocation;
 using Skep.Manager.Attachments;
+using Skep.Manager.Autoscaling;
 using Skep.Manager.Certificates;
 using Skep.Manager.Connections;
 using Skep.Manager.Control;
@@ -12,6 +14,7 @@ using Skep.Manager.Endpoints;
 using Skep.Manager.Health;
 using Skep.Manager.History;
 using Skep.Manager.Images;
+using Skep.Manager.Incidents;
 using Skep.Manager.Jobs;
 using Skep.Manager.Listing;
 using Skep.Manager.Logs;
@@ -22,6 +25,7 @@ using Skep.Manager.Moves;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Registries;
 using Skep.Manager.Roles;
+using Skep.Manager.Rollouts;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
 using Skep.Manager.Sites.Certificates;
@@ -33,10 +37,12 @@ using Skep.Manager.VolumeOperations;
 using Skep.Manager.Volumes;
 using Skep.Manager.Watch;
 using Skep.Manager.Why;
+using Skep.Specs.Schedules;
 using Skep.Store;
 using Skep.Store.Durability;
 using Skep.Store.Groups;
 using Skep.Store.Members;
+using Skep.V1;
 
 namespace Skep.Manager;
 
@@ -48,12 +54,14 @@ public sealed class ManagerParts : IAsyncDisposable
 {
     private readonly IReadOnlyList<ManagerLoop> _leading;
     private readonly IReadOnlyList<ManagerLoop> _always;
+    private readonly Action _noteElection;
 
     /// <summary>Creates all parts without starting them.</summary>
     /// <param name="services">The Raft groups of services, whose members must be the same as the managers.</param>
     /// <param name="fleet">Where the scheduler shares what it knows about the nodes.</param>
     /// <param name="serviceLoops">Loops of the services that run while this manager leads.</param>
     /// <param name="imageDirectory">Where the blobs of the cluster's images are kept.</param>
+    /// <param name="incidentFile">Where this manager keeps the incidents that it cannot store.</param>
     public ManagerParts(
         DurableStore durable,
         ServiceGroups services,
@@ -63,6 +71,7 @@ public sealed class ManagerParts : IAsyncDisposable
         SharedFleet fleet,
         IEnumerable<ManagerLoop> serviceLoops,
         string imageDirectory,
+        string incidentFile,
         TimeProvider time,
         ILoggerFactory logs)
     {
@@ -111,6 +120,14 @@ public sealed class ManagerParts : IAsyncDisposable
             TrafficOf = RouterHub.TrafficOf,
             Certificates = SiteCertificateView.Statuses,
         };
+        var usage = new UsageKeeper(store, time, logs.CreateLogger<UsageKeeper>());
+        var load = new LoadMeter(t => usage.Kept?.Latest.Of(t).Cpu ?? double.NaN, RouterHub.TrafficOfService, id => Streams.LagOf(id));
+        var autoscaler = new Autoscaler(store, load, time, logs.CreateLogger<Autoscaler>());
+        var canaries = new CanarySupervisor(store, RouterHub.TrafficOfService, time, logs.CreateLogger<CanarySupervisor>());
+        var poster = new AlertPoster(() => identity.Current.ClusterId, () => ConsoleUrl(), time);
+        var alerts = new AlertParts(
+            store, () => FindingsOf(store), () => FindingsOf(members), incidentFile, poster, time, logs.CreateLogger<AlertParts>());
+        Alerts = alerts.Service;
         Why = new WhyExplainer(store, waiting, fleet, time)
         {
             Outputs = new(hub, time),
@@ -119,7 +136,10 @@ public sealed class ManagerParts : IAsyncDisposable
             Images = Images,
             Paths = new(new NodeRequests(connections, time).SendAsync),
             TroubledStacks = () => StoredDeployments.Troubled(store),
+            ScalingNotes = autoscaler.NotesOf,
+            AlertProblems = Alerts.Problems,
         };
+        Rollouts = new RolloutsService(store, Why, time);
         Stacks = new StacksService(store, fleet, Why, time, logs.CreateLogger<StacksService>());
         Plans = new PlansService(store, fleet, time);
         Jobs = new JobsService(store, time);
@@ -144,12 +164,14 @@ public sealed class ManagerParts : IAsyncDisposable
         VolumeOperations = new VolumeOperationsService(store, fleet, volumeOperator, openVolume, time);
         Health = new HealthService();
         var history = new ChangeHistory(store, time, logs.CreateLogger<ChangeHistory>());
+        _noteElection = () => history.NoteElection(identity.Current.NodeId, members.View.Voters.Count());
         Lists = new ListsService(store, Why.Digest, NodeHealth, history);
-        var usage = new UsageKeeper(store, time, logs.CreateLogger<UsageKeeper>());
         Usage = new UsageService(store, () => usage.Kept);
         _always =
         [
             history,
+            .. alerts.Loops,
+            new UsageFollower(usage.Shared, members, identity, time, logs.CreateLogger<UsageFollower>()),
             dispatcher.Feeds,
             .. Images.Loops,
             new RemovedNodeStreams(store, transport.Streams, time, logs.CreateLogger<RemovedNodeStreams>()),
@@ -179,6 +201,10 @@ public sealed class ManagerParts : IAsyncDisposable
             new FailureRecorderLoop(store, time, logs.CreateLogger<FailureRecorderLoop>()),
             new DeployerLoop(store, Stacks.NewDeployer(), time, logs.CreateLogger<DeployerLoop>()),
             new StackSweeperLoop(store, Stacks.NewSweeper(), time, logs.CreateLogger<StackSweeperLoop>()),
+            new RevisionKeeperLoop(store, Why.Digest, time, logs.CreateLogger<RevisionKeeperLoop>()),
+            new PeriodicLoop(CanarySupervisor.Interval, () => canaries.StepAsync, time, logs.CreateLogger<CanarySupervisor>()),
+            new PeriodicLoop(Autoscaler.Interval, autoscaler.Begin, time, logs.CreateLogger<Autoscaler>()),
+            .. alerts.LeaderLoops,
             usage,
             connections,
             volumeOperator,
@@ -186,6 +212,18 @@ public sealed class ManagerParts : IAsyncDisposable
             .. serviceLoops,
         ];
     }
+
+    /// <summary>The state of streams, for alerts and autoscaling.</summary>
+    public StreamsFacts Streams { private get; init; } = StreamsFacts.None;
+
+    /// <summary>The URL for the links in alerts; null if no manager serves the console.</summary>
+    public Func<string?> ConsoleUrl { private get; init; } = static () => null;
+
+    /// <summary>Lists incidents, and manages the receivers of alerts.</summary>
+    public AlertsService Alerts { get; }
+
+    /// <summary>Lists revisions, plans rollbacks and promotes canaries.</summary>
+    public RolloutsService Rollouts { get; }
 
     /// <summary>Manages the root CA and the unlock key.</summary>
     public CertificateAuthorityService Authority { get; }
@@ -301,6 +339,7 @@ public sealed class ManagerParts : IAsyncDisposable
     public void StartLeading()
     {
         NodeHealth.Clear();
+        _noteElection();
         foreach (ManagerLoop loop in _leading)
         {
             loop.Start();
@@ -319,4 +358,25 @@ public sealed class ManagerParts : IAsyncDisposable
         await Task.WhenAll(_always.Select(static l => l.StopAsync()));
         await Images.DisposeAsync();
     }
+
+    private List<Finding> FindingsOf(ClusterStore store)
+    {
+        WhySnapshot cluster = Why.Digest.Snapshot();
+        return
+        [
+            .. ClusterFindings.OfNodes(store, cluster.Nodes, Managers.Describe(), cluster.Now),
+            .. ServiceFindings.Of(Why.Digest.Services(static _ => true), cluster),
+            .. ClusterFindings.OfDisks(NodeHealth.AllFullDisks(), cluster.Nodes),
+            .. ClusterFindings.OfStreams(Streams, cluster.Nodes),
+            .. ClusterFindings.OfCertificates(HttpRoutes.TroubledCertificates()),
+            .. ClusterFindings.OfBackups(store.Read(BackupSchedules.All), cluster.Now),
+        ];
+    }
+
+    private IEnumerable<Finding> FindingsOf(GroupMembers members) => members.View switch
+    {
+        { LeaderId: 0 } => QuorumFindings.Of(Managers.Describe(), isLeaderDiskFull: false),
+        var view when view.LeaderId == view.SelfId && members.IsDiskFull => QuorumFindings.Of(Managers.Describe(), isLeaderDiskFull: true),
+        _ => [],
+    };
 }

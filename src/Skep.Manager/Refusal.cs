@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Store;
 
@@ -29,6 +30,19 @@ internal static class Refusal
 
     /// <summary>The caller has no permission.</summary>
     public static RpcException Denied(string words) => new(new Status(StatusCode.PermissionDenied, words));
+
+    /// <summary>Runs a transaction; an error of the store becomes an error of the call.</summary>
+    public static async Task WriteAsync(this ClusterStore store, Action<WriteTransaction> change)
+    {
+        try
+        {
+            await store.UpdateAsync(change);
+        }
+        catch (StoreException e)
+        {
+            throw From(e);
+        }
+    }
 
     /// <summary>Converts an error of the store as SwarmKit's control API does; there, an outdated version has no code of its own.</summary>
     public static RpcException From(StoreException e) => new(new Status(

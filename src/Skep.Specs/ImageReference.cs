@@ -62,6 +62,10 @@ public sealed record ImageReference
         return true;
     }
 
+    /// <summary>Whether two references are valid and differ at most by tag and digest.</summary>
+    public static bool ShareRepository(string a, string b) =>
+        TryParse(a, out ImageReference? first) && TryParse(b, out ImageReference? second) && first.Repository == second.Repository;
+
     /// <summary>An image's name as tables show it: without the digest, unless it has no tag.</summary>
     public static string ForTable(string image) =>
         image.IndexOf('@', StringComparison.Ordinal) is > 0 and int at && TryParse(image, out ImageReference? parsed)

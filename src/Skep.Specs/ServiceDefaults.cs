@@ -81,6 +81,10 @@ public static class ServiceDefaults
         Keep(SkepLabels.Workdir, stored is null && spec.Task?.Generic?.Kind == NodeTraits.ProcessRuntime ? SkepLabels.Private : null);
         Keep(SkepLabels.Ingress, HasIngressPort(spec) && !HasIngressPort(stored) ? SkepLabels.ClusterIngress : null);
         EngineApiMounts.Restrict(copy);
+        if (copy.Replicated is { } replicated && SkepLabels.Requested(copy).Autoscaling is { } policy)
+        {
+            replicated.Replicas = policy.Keep(replicated.Replicas, stored?.Replicated?.Replicas);
+        }
 
         // Without a limit, a run that always fails would never end, and all later times would be skipped.
         if (SkepLabels.Requested(copy).IsScheduled && copy.Task is { Restart: null or { MaxAttempts: 0 } } task

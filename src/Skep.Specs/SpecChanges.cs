@@ -21,12 +21,19 @@ public sealed class SpecChanges
     // By path. A default value is compared as null, since it means the same as no value.
     private readonly Dictionary<string, (object? Compared, string? Shown)> _values = new(StringComparer.Ordinal);
 
-    private SpecChanges(IMessage? spec) => AddFields("", spec, isHidden: false);
+    private readonly string[] _hidden;
+
+    private SpecChanges(IMessage? spec, bool withValues)
+    {
+        _hidden = withValues ? ["pull_options", "payload"] : Confidential;
+        AddFields("", spec, isHidden: false);
+    }
 
     /// <summary>The fields that differ, in the order of their paths.</summary>
-    public static List<FieldChange> Between(IMessage? before, IMessage? after)
+    /// <param name="withValues">Whether to show all that the JSON of the specs shows.</param>
+    public static List<FieldChange> Between(IMessage? before, IMessage? after, bool withValues = false)
     {
-        (SpecChanges old, SpecChanges now) = (new(before), new(after));
+        (SpecChanges old, SpecChanges now) = (new(before, withValues), new(after, withValues));
         return
         [
             .. old._values.Keys.Union(now._values.Keys, StringComparer.Ordinal)
@@ -54,7 +61,7 @@ public sealed class SpecChanges
             }
             else if (value is not null)
             {
-                Add(prefix + field.Name, field, value, isHidden || Confidential.Contains(field.Name));
+                Add(prefix + field.Name, field, value, isHidden || _hidden.Contains(field.Name));
             }
         }
     }

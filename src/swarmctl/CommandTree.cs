@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using System.Reflection;
 using Skep.CommandLine;
 using Skep.Specs.Flags;
+using Swarmctl.Alerts;
 using Swarmctl.Clusters;
 using Swarmctl.Connection;
 using Swarmctl.Coordination;
@@ -39,6 +40,7 @@ internal static class CommandTree
 
     private static readonly (string Name, Func<Command> Make)[] Groups =
     [
+        ("alert", AlertCommands.Receivers),
         ("audit", AuditCommand.Make),
         ("cluster", ClusterCommands.All),
         ("config", () => new ConfigCommands().All("Config management")),
@@ -49,6 +51,7 @@ internal static class CommandTree
         ("framework", FrameworkCommands.All),
         ("gui", GuiCommands.All),
         ("image", ImageCommands.All),
+        ("incident", AlertCommands.Incidents),
         ("network", NetworkCommands.All),
         ("node", NodeCommands.All),
         ("pipeline", PipelineCommands.All),
@@ -62,6 +65,7 @@ internal static class CommandTree
         ("stack", StackCommands.All),
         ("streams", StreamsCommands.All),
         ("task", () => TaskCommands.All(ServiceLogs.OfTasks())),
+        ("token", TokenCommands.All),
         ("top", UsageCommand.Make),
         ("user", UserCommands.All),
         ("volume", VolumeCommands.All),

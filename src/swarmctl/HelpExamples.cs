@@ -12,6 +12,7 @@ internal static class HelpExamples
             "swarmctl service ls",
             "swarmctl cluster status",
         ],
+        ["alert"] = ["swarmctl alert add ops --type slack --url-file slack-url.txt", "swarmctl alert test ops"],
         ["audit"] = ["swarmctl audit --limit 20"],
         ["cluster"] = ["swarmctl cluster status", "swarmctl cluster inspect default"],
         ["cluster backup"] =
@@ -40,6 +41,7 @@ internal static class HelpExamples
         ["gui"] = ["swarmctl gui run --runtime process xcalc", "swarmctl gui attach editor"],
         ["image"] = ["swarmctl image push shop-web:1.4", "swarmctl image ls", "swarmctl image rm shop-web:1.3"],
         ["image push"] = ["swarmctl --socket ssh://admin@manager image push api:2 --label team=shop"],
+        ["incident"] = ["swarmctl incident ls --all"],
         ["network"] = ["swarmctl network create --name backend", "swarmctl network ls"],
         ["network why"] = ["swarmctl network why web db:5432", "swarmctl network why web.2 tasks.cache"],
         ["node"] = ["swarmctl node ls", "swarmctl node promote node-2"],
@@ -113,6 +115,7 @@ internal static class HelpExamples
         ["streams top"] = ["swarmctl streams top requests --window 5m --json path --filter 'status >= 500'"],
         ["task"] = ["swarmctl task ls --all", "swarmctl task why web.1"],
         ["task cp"] = ["swarmctl task cp web.1:/etc/nginx/nginx.conf ."],
+        ["token"] = ["swarmctl token create ci --user deployer --expires 90d"],
         ["top"] = ["swarmctl top nodes", "swarmctl top tasks --service web --sort memory"],
         ["user"] = ["swarmctl user add ann", "swarmctl user role ann operator --label team=shop"],
         ["volume"] = ["swarmctl volume ls", "swarmctl volume release db --to node-2"],

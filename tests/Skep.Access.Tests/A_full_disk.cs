@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Skep.Access.Admission;
 using Skep.Access.Auditing;
 using Skep.Access.Tests.Support;
+using Skep.Api;
 using Skep.Store;
 using Skep.V1;
 

@@ -56,8 +56,11 @@ public sealed partial class Permissions_of_users : IAsyncLifetime
     }
 
     [Fact]
-    public void Someone_without_a_role_may_only_look_after_the_own_login() => Assert.Equal(
-        ["Logins/ChangePassword", "Logins/ListSessions", "Logins/LogIn", "Logins/LogOut"],
+    public void Someone_without_a_role_may_only_manage_their_own_login_and_tokens() => Assert.Equal(
+        [
+            "ApiTokens/Create", "ApiTokens/List", "ApiTokens/Remove", "Logins/ChangePassword",
+            "Logins/ListSessions", "Logins/LogIn", "Logins/LogOut",
+        ],
         CallCatalogue.All.Where(m => Allows("none", m.Name, "{}")).Select(static m => m.Name).Order());
 
     [Fact]
@@ -68,7 +71,8 @@ public sealed partial class Permissions_of_users : IAsyncLifetime
     [Fact]
     public void Changes_are_audited_and_not_for_viewers() => Assert.All(
         CallCatalogue.All.Where(static m => Change().IsMatch(m.Name) && m.Rule.Nodes == NodeAccess.Managers),
-        m => Assert.True(m.Rule.IsAudited && !Allows("viewer", m.Name, "{}"), m.Name));
+        m => Assert.True(
+            m.Rule.IsAudited && (m.Name.StartsWith("ApiTokens/", StringComparison.Ordinal) || !Allows("viewer", m.Name, "{}")), m.Name));
 
     [Fact]
     public void Lists_are_narrowed_to_the_labels_of_the_role() => Assert.All(

@@ -4,7 +4,14 @@ import { join } from "node:path";
 import protobuf from "protobufjs";
 
 const PROTOS = ["../src/Skep.SwarmKit/Protos", "../src/Skep.Api/Protos"];
-const WELL_KNOWN = { Timestamp: "string", Duration: "string", BoolValue: "boolean", Int64Value: "int64", Any: "Any" };
+const WELL_KNOWN = {
+  Timestamp: "string",
+  Duration: "string",
+  BoolValue: "boolean",
+  Int64Value: "int64",
+  DoubleValue: "number",
+  Any: "Any",
+};
 
 const root = new protobuf.Root();
 root.resolvePath = (_, path) => join(PROTOS[path.startsWith("skep/") ? 1 : 0], path);

@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Store;
@@ -58,6 +59,9 @@ public sealed class ClusterUsers(Passwords passwords, UserSync sync) : Users.Use
     public override Task<ListUsersResponse> List(ListUsersRequest request, ServerCallContext context) =>
         Task.FromResult(new ListUsersResponse { Names = { sync.Names() } });
 
+    /// <summary>Imports a user whom only streams knows, so that nobody else takes the name.</summary>
+    internal Task ImportAsync(string name, CancellationToken ct) => sync.SyncAsync(name, ct);
+
     private static void Add(WriteTransaction tx, string name)
     {
         if (StoredAccounts.Find(tx, name)?.Person.Name is { } existing)
@@ -66,10 +70,7 @@ public sealed class ClusterUsers(Passwords passwords, UserSync sync) : Users.Use
                 ? Refusal.Of(StatusCode.AlreadyExists, $"user '{name}' already exists")
                 : Refusal.Invalid($"user '{existing}' already exists: names must differ in more than case");
         }
-        if (StoredAccounts.Resources(tx).Count() >= UserNames.MaxUsers)
-        {
-            throw Refusal.Invalid($"the cluster has the maximum of {UserNames.MaxUsers} users");
-        }
+        StoredAccounts.RequireCapacity(tx);
         StoredAccounts.Add(tx, name);
     }
 }

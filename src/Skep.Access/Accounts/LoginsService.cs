@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Access.Auditing;
 using Skep.Api;
@@ -22,6 +23,7 @@ public sealed class LoginsService(ClusterUsers users, ClusterStore store, Passwo
 
     public override async Task<MakeLinkResponse> MakeLink(MakeLinkRequest request, ServerCallContext context)
     {
+        request = request.Provider is null ? request : new() { User = await UserOfAsync(request, context.CancellationToken) };
         string link = Tokens.New();
         await audit.WriteAsync(tx =>
         {
@@ -75,7 +77,24 @@ public sealed class LoginsService(ClusterUsers users, ClusterStore store, Passwo
     private static StoredAccount WithRole(IStoreView view, string name) =>
         StoredAccounts.Find(view, name) is { Person.Grants.Count: > 0 } account
             ? account
-            : throw Refusal.Denied($"{name} has no role in the console: an administrator must assign one (swarmctl user role)");
+            : throw ProviderAccounts.NoRole(name);
+
+    // The roles are committed even if none is left, so that leaving a group also affects the user's sessions and tokens.
+    private async Task<string> UserOfAsync(MakeLinkRequest request, CancellationToken ct)
+    {
+        ProviderLogin login = request.Provider;
+        if (login.Identity is not { Issuer.Length: > 0, Subject.Length: > 0 and <= 255 })
+        {
+            throw Refusal.Invalid("the provider's login needs an issuer, and a subject of at most 255 characters");
+        }
+        if (store.Read(view => StoredAccounts.Find(view, login.Name)) is null)
+        {
+            await users.ImportAsync(login.Name, ct);
+        }
+        Person person = null!;
+        await store.WriteAsync(tx => person = ProviderAccounts.LogIn(tx, login, isByNameOnly: request.HasUser));
+        return person.Grants.Count > 0 ? person.Name : throw ProviderAccounts.NoRole(person.Name, login.MapsGroups);
+    }
 
     private async Task<PasswordHash> CheckAsync(string name, string password, LoginClient? client)
     {
@@ -104,7 +123,8 @@ public sealed class LoginsService(ClusterUsers users, ClusterStore store, Passwo
             var first = new PutUserRequest { Name = name, Password = request.Password, IsNew = true, ForStreams = false };
             await (isNew ? users.Put(first, context) : (Task)CheckAsync(name, request.Password, request.Client));
         }
-        return await BeginAsync(request.Client, purpose.FirstAdministrator ? "as the first administrator" : "by link", tx =>
+        string how = purpose.FirstAdministrator ? "as the first administrator" : purpose.HasUser ? "by OpenID Connect" : "by link";
+        return await BeginAsync(request.Client, how, tx =>
         {
             StoredLinks.Use(tx, request.Link, time.GetUtcNow());
             if (purpose.FirstAdministrator)

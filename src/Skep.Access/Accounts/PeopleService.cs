@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Store;
@@ -19,6 +20,14 @@ public sealed class PeopleService(ClusterStore store, UserSync sync) : People.Pe
             People = { paging.Page(names).Select(name => StoredAccounts.Find(view, name)?.Person ?? new Person { Name = name }) },
             Total = (uint)names.Count,
         }));
+    }
+
+    public override async Task<Person> AllowOpenId(AllowOpenIdRequest request, ServerCallContext context)
+    {
+        await sync.SyncAsync(request.Name, context.CancellationToken);
+        Person person = null!;
+        await store.WriteAsync(tx => person = ProviderAccounts.Allow(tx, request.Name));
+        return person;
     }
 
     public override async Task<Person> SetRole(SetRoleRequest request, ServerCallContext context)

@@ -1,5 +1,6 @@
 using System.Text;
 using Grpc.Core;
+using Skep.Api;
 using Skep.Store;
 using Skep.V1;
 using Resource = Docker.Swarmkit.V1.Resource;
@@ -30,7 +31,28 @@ internal static class StoredAccounts
     public static IEnumerable<Resource> Resources(IStoreLists lists) => lists.ResourcesOfKind(SharedKinds.Account);
 
     /// <summary>Adds a user without a password or a role.</summary>
-    public static void Add(WriteTransaction tx, string name) => Stored.Put(tx, KeyOf(name), new() { Person = new() { Name = name } });
+    public static void Add(WriteTransaction tx, string name) => Put(tx, new() { Person = new() { Name = name }, AllowsOpenid = false });
+
+    public static void Put(WriteTransaction tx, StoredAccount account)
+    {
+        if (account.Person.Grants.Count > MaxGrants)
+        {
+            throw Refusal.Invalid($"{account.Person.Name} has the maximum of {MaxGrants} roles: give the services a common label");
+        }
+        Stored.Put(tx, KeyOf(account.Person.Name), account);
+        if (account.Person.Grants.Any(Administers))
+        {
+            StoredLinks.Withdraw(tx, new MakeLinkRequest { FirstAdministrator = true });
+        }
+    }
+
+    public static void RequireCapacity(IStoreLists view)
+    {
+        if (Resources(view).Count() >= UserNames.MaxUsers)
+        {
+            throw Refusal.Invalid($"the cluster has the maximum of {UserNames.MaxUsers} users");
+        }
+    }
 
     /// <summary>Throws if replacing a user's grant for its label would leave the cluster without an administrator.</summary>
     public static void RequireAdministratorAfter(IStoreView view, string name, Grant next)
@@ -66,22 +88,23 @@ internal static class StoredAccounts
         IEnumerable<Grant> grants = account.Person.Grants.Where(g => g.Label != grant.Label).Append(grant)
             .Where(static g => g.Role != Grant.Types.Role.None).OrderBy(static g => g.Label, StringComparer.Ordinal);
         account.Person = new Person { Name = name, Grants = { grants } };
-        if (account.Person.Grants.Count > MaxGrants)
-        {
-            throw Refusal.Invalid($"{name} has the maximum of {MaxGrants} roles: give the services a common label");
-        }
-        Stored.Put(tx, KeyOf(name), account);
-        if (Administers(grant))
-        {
-            StoredLinks.Withdraw(tx, new MakeLinkRequest { FirstAdministrator = true });
-        }
+        account.GroupGrants.Remove(account.GroupGrants.FirstOrDefault(g => g.Label == grant.Label) ?? grant);
+        Put(tx, account);
         return account.Person;
     }
 
     /// <summary>Removes everything by which a user could act, so that a later user of that name inherits nothing.</summary>
     public static void Remove(WriteTransaction tx, string name)
     {
-        Stored.Remove(tx, KeyOf(Get(tx, name).Person.Name));
+        ProviderAccounts.Unbind(tx, Get(tx, name));
+        Stored.Remove(tx, KeyOf(name));
+        RevokeAccess(tx, name);
+    }
+
+    /// <summary>Removes a user's tokens, sessions and login links.</summary>
+    public static void RevokeAccess(WriteTransaction tx, string name)
+    {
+        StoredTokens.Kind.RemoveWhere(tx, StoredTokens.MaxPerUser, stored => stored.Token.User == name);
         StoredSessions.EndAll(tx, name);
         StoredLinks.Withdraw(tx, new MakeLinkRequest { User = name });
     }

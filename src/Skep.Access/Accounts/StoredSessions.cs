@@ -52,10 +52,14 @@ internal static class StoredSessions
         {
             throw Refusal.NotLoggedIn("log in first: Logins/LogIn returns the token for the header 'Authorization: Bearer'");
         }
-        LoginSession session = Find(view, Tokens.Hash(shown.Token)) ?? throw Refusal.NotLoggedIn("the session has ended: log in again");
+        LoginSession session = shown.Token.StartsWith(StoredTokens.Prefix, StringComparison.Ordinal)
+            ? StoredTokens.SessionOf(view, shown.Token, shown.Client) ?? throw Refusal.NotLoggedIn("the token is unknown or was revoked")
+            : Find(view, Tokens.Hash(shown.Token)) ?? throw Refusal.NotLoggedIn("the session has ended: log in again");
         if (HasExpired(session, now))
         {
-            throw Refusal.NotLoggedIn($"the session has expired after {Lifetime.TotalHours} hours: log in again");
+            throw Refusal.NotLoggedIn(session.TokenName.Length > 0
+                ? $"token {session.TokenName} expired at {session.ExpiresAt.ToDateTimeOffset():u}: replace it with swarmctl token create"
+                : $"the session has expired after {Lifetime.TotalHours} hours: log in again");
         }
         if (!shown.Client.Equals(session.Client))
         {

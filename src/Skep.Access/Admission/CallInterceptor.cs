@@ -4,6 +4,7 @@ using Grpc.Core.Interceptors;
 using Skep.Access.Accounts;
 using Skep.Access.Auditing;
 using Skep.Access.Calls;
+using Skep.Api;
 using Skep.Store;
 using Skep.V1;
 
@@ -101,9 +102,10 @@ public sealed class CallInterceptor(ClusterStore store, AuditService audit, Time
     }
 
     // Not Unauthenticated: a new leader may not have applied the login yet, and the page would discard its token.
-    private Principal UserOf(string token) => store.Read(view => StoredSessions.Find(view, Tokens.Hash(token))) is { } session
-        ? new(session.Name, session.Client.Address, IsUser: true)
-        : throw Refusal.Of(StatusCode.Unavailable, "the leader does not know this session: try again");
+    private Principal UserOf(string token) =>
+        store.Read(view => StoredSessions.Find(view, Tokens.Hash(token)) ?? StoredTokens.SessionOf(view, token, new())) is { } session
+            ? new(Principal.NameOf(session), session.Client.Address, IsUser: true)
+            : throw Refusal.Of(StatusCode.Unavailable, "the leader does not know this session: try again");
 
     private AuditEntry Describe(ApiMethod method, object? request, ServerCallContext context)
     {

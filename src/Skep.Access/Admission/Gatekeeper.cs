@@ -6,6 +6,8 @@ using Skep.Access.Accounts;
 using Skep.Access.Auditing;
 using Skep.Access.Calls;
 using Skep.Access.Rules;
+using Skep.Api;
+using Skep.Specs.Schedules;
 using Skep.Store;
 using Skep.V1;
 
@@ -65,7 +67,7 @@ internal sealed class Gatekeeper(ClusterStore store, Func<CancellationToken, Tas
             {
                 LimitsOf(caller).CountChange(time.GetUtcNow());
             }
-            return (request, AuditText.Describe(caller.Person.Name, address, method.Name, request, caller.View));
+            return (request, AuditText.Describe(Principal.NameOf(caller.Session), address, method.Name, request, caller.View));
         }
     }
 

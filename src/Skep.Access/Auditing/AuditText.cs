@@ -59,6 +59,13 @@ internal static class AuditText
             RemoveNodeRequest r => Stored<Node>(r.NodeId),
             DrainNodeRequest r => Stored<Node>(r.NodeId),
             RebalanceServiceRequest r => Stored<Service>(r.ServiceId),
+            PromoteServiceRequest r => Stored<Service>(r.ServiceId),
+            AddReceiverRequest r => ("", PlainName(r.Name)),
+            ReceiverRequest r => ("", PlainName(r.Name)),
+            CreateTokenRequest r => ("", PlainName(r.Name)),
+            RemoveTokenRequest r => ("", PlainName(r.Name)),
+            AllowOpenIdRequest r => ("", UserText.Short(r.Name)),
+            LatestRecordsRequest r => ("", UserText.Short(r.Topic)),
             RunJobRequest r => Stored<Service>(r.ServiceId),
             UpdateClusterRequest r => (r.ClusterId, r.Spec?.Annotations?.Name),
             RemoveTaskRequest r => Stored<SwarmTask>(r.TaskId),
@@ -100,6 +107,10 @@ internal static class AuditText
             });
     }
 
+    // A secret URL or token may have been given in place of a name.
+    private static string PlainName(string name) =>
+        ObjectNames.IsPlain(name) && !(name.Length > 40 && name.StartsWith("skep_", StringComparison.Ordinal)) ? name : "(invalid name)";
+
     private static string Detail(IMessage request, IStoreView view) => request switch
     {
         UpdateServiceRequest { Rollback: UpdateServiceRequest.Types.Rollback.Previous } => "rollback",
@@ -121,11 +132,13 @@ internal static class AuditText
         ClientFrame { Request.Copy: { } copy } => $"{(copy.IntoTask ? "writes" : "reads")} {copy.Path}",
         ClientFrame { Request.Port: { } port } => $"port {port.Port}",
         WhyNetworkRequest r => $"probes {UserText.Short(r.To)}{(r.Port > 0 ? $":{r.Port}" : "")}",
+        CreateTokenRequest r => $"for {UserText.Short(r.User)}",
+        AddReceiverRequest r when Uri.TryCreate(r.Url, UriKind.Absolute, out Uri? url) => $"at {UserText.Short(url.Host)}",
         PutUserRequest r => r.IsNew ? "new user" : "new password",
         SetRoleRequest { Grant: { } grant } => GrantText.Of(grant),
         ChangeStreamsRightsRequest r => MessageJson.Format(r),
         CreateMirrorRequest { Spec.Source: { } source } => $"from {UserText.Short(string.Join(',', source.Servers))}",
-        PromoteMirrorRequest { Force: true } => "forced",
+        PromoteMirrorRequest { Force: true } or PromoteServiceRequest { Force: true } => "forced",
         RemoveMirrorRequest { DeleteTopics: true } => "deletes its topics",
         RoutingSettings r => Describe(r, view),
         _ => "",

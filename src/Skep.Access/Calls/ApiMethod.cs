@@ -27,9 +27,9 @@ public sealed class ApiMethod(string package, string service, string method, Fun
     /// <summary>Whether it is the one method that needs no session.</summary>
     public bool IsLogIn => rule.Users == UserRule.LogIn;
 
-    // On the wire, a server stream is a duplex call with one request.
+    // On the wire, any stream is a duplex call.
     internal Method<IMessage, IMessage> Call => field ??= new(
-        Descriptor.IsServerStreaming ? MethodType.DuplexStreaming : MethodType.Unary,
+        Descriptor.IsServerStreaming || Descriptor.IsClientStreaming ? MethodType.DuplexStreaming : MethodType.Unary,
         Descriptor.Service.FullName,
         method,
         MarshallerOf(Descriptor.InputType),

@@ -48,7 +48,8 @@ public static class CallCatalogue
     public static CallRule Of(string? path) =>
         Find(path ?? "")?.Rule ?? (path?.StartsWith("/skep.v1.", StringComparison.Ordinal) == true ? OfManagers : Unknown);
 
-    internal static ApiMethod? Find(string path) => ByPath.GetValueOrDefault(path);
+    /// <summary>The method with a gRPC path, or null.</summary>
+    public static ApiMethod? Find(string path) => ByPath.GetValueOrDefault(path);
 
     private static ApiMethod[] Services() =>
     [
@@ -71,9 +72,20 @@ public static class CallCatalogue
             ("WhyService", Read(Checked<WhyServiceRequest>(View.Name, RequestChecks.WhyService).Then(RequestChecks.HideNodeProblems))),
             ("WhyNetwork", Write(Checked<WhyNetworkRequest>("the operator role for the source", RequestChecks.WhyNetwork))),
             ("WillFit", AtLeader(Checked<WillFitRequest>(Operate.Name, ServiceChecks.WillFit))),
-            ("Fixes", Read(On<Service, FixesRequest>(View, static r => r.ServiceId).Keeping<FixesResponse, Fix>(
-                static r => r.Fixes, static (_, fix) => fix.UpdateNode is null))),
-            ("ClusterStatus", Read(Everywhere(View)))),
+            ("Fixes", Read(On<Service, FixesRequest>(View, static r => r.ServiceId).Then(RequestChecks.HideFixes))),
+            ("ClusterStatus", Read(Everywhere(View))),
+            ("NodeLoss", AtLeader(Everywhere(View)))),
+        .. Own(
+            nameof(Rollouts), static () => Rollouts.Descriptor,
+            ("ListRevisions", Read(Checked<ListRevisionsRequest>(
+                View.Name, static (caller, r) => caller.Require<Service>(r.WithValues ? Operate : View, r.ServiceId)))),
+            ("PlanRollback", AtLeader(On<Service, PlanRollbackRequest>(Operate, static r => r.ServiceId))),
+            ("Promote", Write(On<Service, PromoteServiceRequest>(Operate, static r => r.ServiceId)))),
+        .. Own(
+            nameof(Alerts), static () => Alerts.Descriptor,
+            ("ListIncidents", Read(Narrowed<ListIncidentsRequest>(static r => r.AnyLabel))),
+            ("ListReceivers", Read(Everywhere(Administer))),
+            ("AddReceiver RemoveReceiver TestReceiver", Write(Everywhere(Administer)))),
         .. Own(nameof(Plans), static () => Plans.Descriptor, ("Plan", AtLeader(Checked<PlanRequest>(Reach, ServiceChecks.Plan)))),
         .. Own(nameof(SpecEditor), static () => SpecEditor.Descriptor, ("Translate", Local with { Users = Somewhere(View) })),
         .. SwarmKit(
@@ -96,7 +108,7 @@ public static class CallCatalogue
             nameof(Stacks), static () => Stacks.Descriptor,
             ("Plan", AtLeader(Checked<DeployStackRequest>(Reach, StackChecks.Plan))),
             ("Deploy", Write(Checked<DeployStackRequest>(Reach, StackChecks.Deploy))),
-            ("Get", Read(Narrowed<GetStackRequest>(static r => r.AnyLabel))),
+            ("Get History", Read(Narrowed<GetStackRequest>(static r => r.AnyLabel))),
             ("List", Read(Narrowed<ListStacksRequest>(static r => r.AnyLabel))),
             ("Remove", Write(Checked<RemoveStackRequest>("the permissions to remove each of its objects", StackChecks.Remove)))),
         .. Own(nameof(ComposeFiles), static () => ComposeFiles.Descriptor, ("Translate", Local with { Users = Somewhere(View) })),
@@ -209,6 +221,7 @@ public static class CallCatalogue
             ("Top", AtLeader(Narrowed<UsageTopRequest>(static r => r.AnyLabel))),
             ("Series", AtLeader(Narrowed<UsageSeriesRequest>(static r => r.AnyLabel))),
             ("DataPlanes", AtLeader(Everywhere(View))),
+            ("Samples", OfManagers),
             ("Report", Proxied(Method.ReportUsage))),
         .. Own(
             nameof(Shares), static () => Shares.Descriptor,
@@ -218,7 +231,7 @@ public static class CallCatalogue
             ("List Inspect", AtLeader(Everywhere(View))), ("Teardown", Write(Everywhere(Operate)))),
         .. Own(
             nameof(StreamsOverview), static () => StreamsOverview.Descriptor,
-            ("Brokers Topics Partitions Groups Status", Read(Everywhere(View)))),
+            ("Brokers Topics Partitions Groups Status", Read(Everywhere(View))), ("Records", Write(Everywhere(Administer)))),
         .. Own(
             nameof(CoordinationOverview), static () => CoordinationOverview.Descriptor,
             ("Status Sessions Browse", Read(Everywhere(View)))),
@@ -234,8 +247,14 @@ public static class CallCatalogue
             ("ListSessions", Read(Checked<ListSessionsRequest>(Session, RequestChecks.ListSessions))),
             ("LogOut", Write(Checked<LogOutRequest>(Session, RequestChecks.LogOut)))),
         .. Own(
+            nameof(ApiTokens), static () => ApiTokens.Descriptor,
+            ("Create", Write(Checked<CreateTokenRequest>(Session, RequestChecks.CreateToken))),
+            ("List", Read(Checked<ListTokensRequest>(Session, static (c, r) => r.User = c.Has(Administer) ? r.User : c.Person.Name))),
+            ("Remove", Write(Checked<RemoveTokenRequest>(Session, static (c, r) => r.User = c.Has(Administer) ? r.User : c.Person.Name)))),
+        .. Own(
             nameof(People), static () => People.Descriptor,
             ("List", Read(Somewhere(Administer).Then(RequestChecks.HideOtherGrants))),
+            ("AllowOpenId", Write(Everywhere(Administer))),
             ("SetRole", Write(Checked<SetRoleRequest>(Administer.Name, RequestChecks.SetRole).Then(RequestChecks.HideOtherGrants)))),
         .. Own(
             nameof(Users), static () => Users.Descriptor,

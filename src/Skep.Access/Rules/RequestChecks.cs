@@ -83,6 +83,39 @@ internal static class RequestChecks
         }
     }
 
+    // An old revision may have a password that has since been moved into a secret.
+    public static void HideFixes(Caller caller, IMessage response)
+    {
+        IList<Fix> fixes = ((FixesResponse)response).Fixes;
+        foreach (Fix fix in fixes.ToList())
+        {
+            if (fix.UpdateNode is not null && !caller.Has(Permission.View))
+            {
+                fixes.Remove(fix);
+            }
+            else if (fix.Revision > 0
+                && !caller.Has(Permission.Operate, caller.View.Get<Service>(fix.UpdateService.ServiceId)?.Spec.Annotations))
+            {
+                fix.UpdateService.Spec = null;
+                fix.Changes.Clear();
+            }
+        }
+    }
+
+    // Otherwise a token could outlive its expiry, and a user could outlive being disabled at the provider.
+    public static void CreateToken(Caller caller, CreateTokenRequest request)
+    {
+        if (caller.Session.TokenName.Length > 0)
+        {
+            throw Refusal.Denied("a token cannot create tokens: log in, or use the control socket");
+        }
+        request.User = request.User.Length > 0 ? request.User : caller.Person.Name;
+        if (request.User != caller.Person.Name || StoredAccounts.Find(caller.View, request.User)?.Identity is not null)
+        {
+            caller.RequireEverywhere(Permission.Administer, "a token for another user, or for a user of OpenID Connect,");
+        }
+    }
+
     // The manager resolves the destination, among the services that the caller may view.
     public static void WhyNetwork(Caller caller, WhyNetworkRequest request)
     {

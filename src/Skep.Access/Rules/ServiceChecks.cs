@@ -145,8 +145,7 @@ internal static class ServiceChecks
 
         // A registry's password must not open other images.
         if (stored?.Spec?.Task?.Container is { PullOptions: not null } old && wanted?.Task?.Container is { PullOptions: null } next
-            && ImageReference.TryParse(old.Image, out ImageReference? from) && ImageReference.TryParse(next.Image, out ImageReference? to)
-            && from.Repository == to.Repository)
+            && ImageReference.ShareRepository(old.Image, next.Image))
         {
             next.PullOptions = old.PullOptions.Clone();
         }

@@ -5,6 +5,8 @@ using Skep.Api;
 using Skep.Manager.Allocation;
 using Skep.Manager.Control.Services;
 using Skep.Manager.Images;
+using Skep.Manager.Orchestration.Revisions;
+using Skep.Manager.Orchestration.Updates;
 using Skep.Manager.Sites.Claims;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -32,6 +34,9 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
 
     /// <summary>Checks and claims the hosts of routes.</summary>
     public RouteAdmission Routes { get; init; } = new(tx, visible);
+
+    /// <summary>The author of the revisions that it records; null in a plan, which records none.</summary>
+    public ChangeAuthor? Author { get; init; }
 
     /// <summary>The ports that a service asks for, and those that it was assigned.</summary>
     public static IEnumerable<PortConfig> PortsOf(Service service) =>
@@ -61,6 +66,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         CheckPorts(spec, null);
         CheckHostOptions(spec, null);
         CheckSchedule(spec);
+        ReplicaRules.CheckManagers(spec, tx.List<Node>, errors);
         ImagePins.Pin(tx, spec, null, errors);
         var service = new Service
         {
@@ -74,6 +80,10 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
             return null;
         }
         tx.Create(service);
+        if (Author is not null)
+        {
+            ServiceRevisions.Record(tx, null, service, Author, now.ToDateTimeOffset());
+        }
         return service;
     }
 
@@ -108,6 +118,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
             ImagePins.Pin(tx, wanted, had, errors);
             CheckHostOptions(wanted, stored);
             CheckSchedule(wanted);
+            ReplicaRules.CheckManagers(wanted, tx.List<Node>, errors);
         }
         if (errors.All.Count > 0)
         {
@@ -118,6 +129,11 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         if (!Routes.TryAdmit(service, stored, errors))
         {
             return null;
+        }
+        bool isProven = Author is not null && ServiceRevisions.Record(tx, stored, service, Author, now.ToDateTimeOffset());
+        if (Author is not null && request.Rollback != UpdateServiceRequest.Types.Rollback.Previous)
+        {
+            Canaries.Admit(tx, stored, service, isProven, now);
         }
         tx.Update(service);
         return service;

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Membership;
+using Skep.Manager.VolumeOperations;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Contract = Docker.Swarmkit.V1.Control;
@@ -54,7 +55,7 @@ public sealed partial class ControlService : Contract.ControlBase
     {
         errors.ThrowFirst();
         T? admitted = null;
-        await WriteAsync(tx => admitted = admit(new(tx, errors, Now)), context);
+        await WriteAsync(tx => admitted = admit(new(tx, errors, Now) { Author = new(Principal.Of(context).Name) }), context);
         errors.ThrowFirst();
         return admitted!;
     }

@@ -84,6 +84,16 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
 
     public override Task<FullDisks> ListFullDisks(ListFullDisksRequest request, ServerCallContext context)
     {
+        List<FullDisk> disks = AllFullDisks();
+        return Task.FromResult(new FullDisks
+        {
+            Total = (uint)disks.Count,
+            Disks = { disks.OrderBy(static d => d.Hostname, StringComparer.Ordinal).Take(MaxListedDisks) },
+        });
+    }
+
+    internal List<FullDisk> AllFullDisks()
+    {
         (string NodeId, string Text)[] reported =
         [
             .. _reports.SelectMany(
@@ -91,16 +101,11 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
         ];
 
         // The last report of a node that is down says nothing about the present.
-        List<FullDisk> disks = store.Read(view => reported
+        return store.Read(view => reported
             .Select(r => (Node: view.Get<Node>(r.NodeId), r.Text))
             .Where(static r => r.Node?.Status?.State == NodeStatus.Types.State.Ready)
             .Select(static r => new FullDisk { NodeId = r.Node!.Id, Hostname = r.Node.Description?.Hostname ?? "", Text = r.Text })
             .ToList());
-        return Task.FromResult(new FullDisks
-        {
-            Total = (uint)disks.Count,
-            Disks = { disks.OrderBy(static d => d.Hostname, StringComparer.Ordinal).Take(MaxListedDisks) },
-        });
     }
 
     /// <summary>The network problems of connected nodes. A new leader has reports from nodes that it has not marked as ready yet.</summary>

@@ -4,6 +4,7 @@ using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Loops;
+using Skep.Manager.VolumeOperations;
 using Skep.Store;
 using Skep.V1;
 
@@ -53,6 +54,22 @@ internal sealed class ChangeHistory : ManagerLoop
         }
     }
 
+    /// <summary>Adds a row for this manager's election. The log has no entry for it, so other managers lack the row.</summary>
+    public void NoteElection(string nodeId, int voters)
+    {
+        if (voters == 1)
+        {
+            return;
+        }
+        string name = _store.Read(view => view.Get<Node>(nodeId)) is { } node ? NodeNames.Of(node) : nodeId;
+        var row = new HistoryRow { Kind = HistoryRow.Types.Kind.LeaderChanged, NodeId = nodeId, NodeName = name };
+        (row.Summary, row.At) = ("became the leader", Time.GetUtcNow().ToTimestamp());
+        lock (_gate)
+        {
+            _log.Add(nodeId, row);
+        }
+    }
+
     protected override async Task RunAsync(CancellationToken ct)
     {
         try
@@ -72,7 +89,8 @@ internal sealed class ChangeHistory : ManagerLoop
     }
 
     private static bool Matches(HistoryRow row, Paging paging) => paging.Matches(
-        row.ServiceName, row.NodeName, row.Summary, string.Join(' ', row.Changes.Select(static c => $"{c.Field} {c.From} {c.To}")));
+        row.ServiceName, row.NodeName, row.Summary, row.Author,
+        string.Join(' ', row.Changes.Select(static c => $"{c.Field} {c.From} {c.To}")));
 
     // Null means no restriction.
     private HashSet<string>? ServicesIn(LabelScope scope) => scope.AllowsAll ? null

@@ -22,7 +22,8 @@ internal static class ChangeRows
             return kind == StoreChangeKind.Remove ? Row(Kind.ServiceRemoved, "removed") : Row(Kind.ServiceCreated, "created");
         }
         List<FieldChange> changes = Equals(old.Spec, service.Spec) ? [] : SpecChanges.Between(old.Spec, service.Spec);
-        if (service.UpdateStatus is { } update && (update.State != old.UpdateStatus?.State || changes.Count > 0) && Of(update) is { } row)
+        // The autoscaler leaves the status of the last update as it is.
+        if (service.UpdateStatus is { } update && !update.Equals(old.UpdateStatus) && Of(update) is { } row)
         {
             row.Changes.Add(changes.Take(MaxChanges));
             return row;
@@ -75,6 +76,7 @@ internal static class ChangeRows
 
     private static HistoryRow? Of(UpdateStatus update) => update.State switch
     {
+        UpdateState.Paused when update.Message.StartsWith(UpdateStates.CanaryPrefix, StringComparison.Ordinal) => null,
         UpdateState.Paused => Trouble(Kind.UpdatePaused, update.Message),
         UpdateState.Completed => Row(Kind.UpdateCompleted, "update completed"),
         UpdateState.RollbackStarted => Trouble(Kind.RollbackStarted, update.Message),

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Why;
 using Skep.Specs;
 using Skep.Store;
@@ -42,6 +43,7 @@ internal sealed class HistoryRecorder(HistoryLog log, Func<string, Node?> nodeOf
                     break;
                 case Service service when ChangeRows.Of(change.Kind, change.Old as Service, service) is { } row:
                     (row.ServiceId, row.ServiceName) = (service.Id, service.Spec?.Annotations?.Name ?? "");
+                    row.Author = AuthorIn(commit, service.Id);
                     Add(row, change, now);
                     break;
                 case Node node:
@@ -127,6 +129,11 @@ internal sealed class HistoryRecorder(HistoryLog log, Func<string, Node?> nodeOf
         }
         log.Add(change.Object.Id, row);
     }
+
+    // Whatever changes a spec writes the service's revisions in the same transaction.
+    private static string AuthorIn(StoreCommit commit, string serviceId) => commit.Changes.Select(static c => c.Object).OfType<Resource>()
+        .Where(resource => ServiceRevisions.Stored.KeyOf(resource) == serviceId)
+        .Select(static resource => ServiceRevisions.Stored.Read(resource)!.Value.Value.ChangedBy).LastOrDefault("");
 
     private static void Count(HistoryRow row, SwarmTask task, Node? node, string what, string cause)
     {

@@ -1,7 +1,9 @@
+using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Health;
 using Skep.Manager.History;
+using Skep.Manager.VolumeOperations;
 using Skep.Manager.Why;
 using Skep.Store;
 using Skep.V1;
@@ -37,8 +39,15 @@ public sealed class ListsService : Lists.ListsBase
     public override Task<TaskRows> Tasks(TaskRowsRequest request, ServerCallContext context) =>
         Task.FromResult(TaskList.Of(request, _store, _digest.Snapshot()));
 
-    public override Task<NodeRows> Nodes(NodeRowsRequest request, ServerCallContext context) =>
-        Task.FromResult(NodeList.Of(request, _digest.Nodes(), _health));
+    public override Task<NodeRows> Nodes(NodeRowsRequest request, ServerCallContext context)
+    {
+        NodeRows page = NodeList.Of(request, _digest.Nodes(), _health);
+        foreach (NodeRow row in request.WithTasks ? page.Rows : [])
+        {
+            row.TaskMarks.Add(TaskList.Marks(_store.Read(view => view.TasksByNode(row.Id).ToArray())));
+        }
+        return Task.FromResult(page);
+    }
 
     public override Task<FileRows> Secrets(RowsRequest request, ServerCallContext context) =>
         Task.FromResult(new UsedObjectList(request, _store).Secrets());

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Health;
 using Skep.Manager.Orchestration;
+using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
 using Skep.V1;
 using State = Docker.Swarmkit.V1.NodeStatus.Types.State;
@@ -32,9 +33,18 @@ internal static class NodeList
                 .Select(n => (State: n, Rank: RankOf(n.Node, findingsOf(n.Node))))
                 .Where(n => !request.OnlyTroubled || n.Rank <= Rank.HasFindings),
         ];
-        IEnumerable<NodeState> page = paging
-            .Page(found.OrderBy(static n => n.Rank).ThenBy(static n => ObjectNames.Of(n.State.Node), StringComparer.OrdinalIgnoreCase))
+        IEnumerable<NodeState> sorted = found
+            .OrderBy(static n => n.Rank).ThenBy(static n => ObjectNames.Of(n.State.Node), StringComparer.OrdinalIgnoreCase)
             .Select(static n => n.State);
+        IEnumerable<NodeState> page = paging.Page(RowOrder.By(
+            sorted,
+            request.Sort,
+            ("name", static n => ObjectNames.Of(n.Node).ToLowerInvariant()),
+            ("state", n => RankOf(n.Node, findingsOf(n.Node))),
+            ("role", static n => n.Node.Role != NodeRole.Manager),
+            ("tasks", static n => n.TaskIds.Count),
+            ("cpu", static n => n.Node.Description?.Resources?.NanoCpus - n.FreeNanoCpus),
+            ("memory", static n => n.Node.Description?.Resources?.MemoryBytes - n.FreeMemoryBytes)));
         return new() { Rows = { page.Select(n => Row(n, findingsOf(n.Node))) }, Total = (uint)found.Count, Cluster = Totals(nodes) };
     }
 

@@ -1,5 +1,6 @@
 using Skep.Api;
 using Skep.Manager.Why;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Manager.Listing;
@@ -17,6 +18,16 @@ internal static class ServiceList
         IEnumerable<ServiceDigest> sorted = found
             .OrderBy(static s => s.Rank)
             .ThenBy(static s => s.Name, StringComparer.OrdinalIgnoreCase);
+        sorted = RowOrder.By(
+            sorted,
+            request.Sort,
+            ("name", static s => s.Name.ToLowerInvariant()),
+            ("state", static s => s.Rank),
+            ("tasks", static s => s.Count.RunningTasks),
+            ("failures", static s => s.Failures),
+            ("image", static s => RowParts.ImageOf(s.Service.Spec.Task)),
+            ("updated", static s => s.Service.Meta.UpdatedAt?.ToDateTimeOffset()));
+        sorted = sorted.OrderBy(s => request.ByStack ? StackLabels.StackOf(s.Service.Spec.Annotations) : null, StringComparer.Ordinal);
         var explainer = new ServiceExplainer(digest.Snapshot());
         return new()
         {
@@ -52,6 +63,7 @@ internal static class ServiceList
         row.Mode = ObjectNames.ModeOf(s.Service.Spec);
         row.Image = RowParts.ImageOf(s.Service.Spec.Task);
         row.Reason = s.HasConverged ? null : RowParts.InShort(explainer.ReasonFor(s));
+        row.Headline = explainer.HeadlineOf(s, row.Reason);
         row.Ports.Add(s.Service.Endpoint?.Ports ?? []);
         row.CreatedAt = s.Service.Meta.CreatedAt;
         row.UpdatedAt = s.Service.Meta.UpdatedAt;

@@ -1,6 +1,8 @@
+using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Why;
+using Skep.Scheduling;
 using Skep.Store;
 using Skep.V1;
 
@@ -9,6 +11,8 @@ namespace Skep.Manager.Listing;
 /// <summary>The list of the tasks of a service or a node.</summary>
 internal static class TaskList
 {
+    private const int MaxMarks = 48;
+
     /// <summary>One page. Only its tasks are explained.</summary>
     public static TaskRows Of(TaskRowsRequest request, ClusterStore store, WhySnapshot cluster)
     {
@@ -22,15 +26,25 @@ internal static class TaskList
                 && (paging.MatchesAll || Matches(t, paging, cluster)));
         var troubled = found.Where(t => !TaskExplainer.IsAsDesired(t) || cluster.IsLost(t)).Select(SlotOf).ToHashSet();
         IEnumerable<SwarmTask> sorted = found
-            .OrderBy(t => troubled.Contains(SlotOf(t)) ? 0 : 1)
+            .OrderBy(t => cluster.IsCanary(t) ? 0 : troubled.Contains(SlotOf(t)) ? 1 : 2)
             .ThenBy(t => request.ServiceId.Length > 0 ? null : t.ServiceAnnotations?.Name, StringComparer.OrdinalIgnoreCase)
             .ThenBy(static t => t.Slot)
             .ThenBy(t => t.Slot > 0 ? null : NodeName(t, cluster), StringComparer.Ordinal)
             .ThenByDescending(static t => t.CreatedAt())
             .ThenByDescending(static t => t.Id, StringComparer.Ordinal);
         var explainer = new TaskExplainer(cluster);
-        return new() { Rows = { paging.Page(sorted).Select(t => Row(t, explainer.Explain(t))) }, Total = (uint)found.Length };
+        return new() { Rows = { paging.Page(sorted).Select(t => Row(t, explainer.Explain(t), cluster)) }, Total = (uint)found.Length };
     }
+
+    /// <summary>The tasks of a node for the cluster's map.</summary>
+    public static IEnumerable<TaskMark> Marks(IEnumerable<SwarmTask> tasks) => tasks.Where(NodeState.Holds)
+        .OrderBy(static t => t.ServiceAnnotations?.Name, StringComparer.Ordinal).ThenBy(static t => t.Slot).Take(MaxMarks)
+        .Select(static t => new TaskMark
+        {
+            Name = ObjectNames.ServiceAndSlot(t),
+            ServiceId = t.ServiceId,
+            Running = t.Observed() == TaskState.Running,
+        });
 
     private static SwarmTask[] Candidates(TaskRowsRequest request, IStoreView view) => request switch
     {
@@ -58,7 +72,7 @@ internal static class TaskList
     private static string NodeName(SwarmTask task, WhySnapshot cluster) =>
         cluster.NodeOf(task) is { } node ? ObjectNames.Of(node) : task.NodeId;
 
-    private static TaskRow Row(SwarmTask task, TaskExplanation why) => new()
+    private static TaskRow Row(SwarmTask task, TaskExplanation why, WhySnapshot cluster) => new()
     {
         Id = task.Id,
         Name = why.Name,
@@ -72,6 +86,8 @@ internal static class TaskList
         State = why.State,
         AsDesired = why.AsDesired,
         Lost = why.Lost,
+        Revision = cluster.Service(task.ServiceId) is { } service ? cluster.RevisionsOf(service).NumberOf(task) : 0,
+        Canary = cluster.IsCanary(task),
         Ended = task.HasEnded(),
         CreatedAt = task.Meta.CreatedAt,
         Since = why.Since,

@@ -63,7 +63,9 @@ public sealed class ManagersService(
         }
     }
 
-    public override Task<ManagersStatus> Status(ManagersStatusRequest request, ServerCallContext context)
+    public override Task<ManagersStatus> Status(ManagersStatusRequest request, ServerCallContext context) => Task.FromResult(Describe());
+
+    internal ManagersStatus Describe()
     {
         ManagersStatus status = members.Status();
         status.AnsweredBy = ownNodeId;
@@ -89,7 +91,7 @@ public sealed class ManagersService(
                 status.Awaited.Add(new AwaitedManager { NodeId = node.Id, Hostname = node.Description?.Hostname ?? "", Why = why });
             }
         }
-        return Task.FromResult(ManagersQuorum.Conclude(status));
+        return ManagersQuorum.Conclude(status);
     }
 
     public override Task<CannotManageResponse> CannotManage(CannotManageRequest request, ServerCallContext context)

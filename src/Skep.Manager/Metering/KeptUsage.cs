@@ -9,11 +9,11 @@ internal sealed class KeptUsage
 {
     private readonly ConcurrentDictionary<UsageTopRequest.Types.By, List<UsageRow>> _rows = new();
 
-    public KeptUsage(ClusterStore store, TimeProvider time)
+    public KeptUsage(ClusterStore store, TimeProvider time, SharedHistory? shared = null)
     {
         Latest = new LatestUsage(store, time);
         Ranking = new UsageRanking(store, Latest);
-        History = new UsageHistory(store, Latest, time);
+        History = new UsageHistory(store, Latest, shared ?? new(store, time), time);
     }
 
     public LatestUsage Latest { get; }

@@ -11,31 +11,32 @@ namespace Skep.Manager.Metering;
 /// The history of the cluster, its nodes, services and tasks. Nodes report at different moments, so it samples their latest metrics
 /// together, so that each task counts exactly once in a sum.
 /// </summary>
-internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, TimeProvider time)
+internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, SharedHistory shared, TimeProvider time)
 {
     /// <summary>How many ended tasks keep their history, which may show why they ended.</summary>
     public const int MaxEndedTasks = 2_000;
 
-    private const string ClusterId = "";
-
-    private readonly HistoryTable _cluster = new(maxDetailed: 1, maxObjects: 1);
-    private readonly HistoryTable _nodes = new(maxDetailed: 5_000, maxObjects: 20_000);
-    private readonly HistoryTable _services = new(maxDetailed: 5_000, maxObjects: 20_000);
     private readonly HistoryTable _tasks = new(maxDetailed: 10_000, maxObjects: 200_000);
     private readonly DateTimeOffset _since = time.GetUtcNow();
 
     // Reused, because the list of a large cluster would go to the large object heap in every period.
     private readonly List<SwarmTask> _scratch = [];
 
+    /// <summary>The latest samples, for followers.</summary>
+    public UsageSamples Samples => shared.Latest;
+
     /// <summary>Adds the latest metrics and drops removed objects. Calls must not overlap.</summary>
     public void Sample()
     {
         long now = time.GetUtcNow().ToUnixTimeSeconds();
-        SampleNodes(now);
-        SampleTasks(now);
+        var samples = new UsageSamples { Time = now };
+        foreach (Node node in store.Read(static view => view.List<Node>().ToList()))
+        {
+            Put(samples.Nodes, node.Id, latest.Of(node).Used);
+        }
+        SampleTasks(now, samples);
+        shared.Add(samples);
         int ended = 0;
-        _nodes.Sweep(now, id => Get<Node>(id) is not null);
-        _services.Sweep(now, id => Get<Service>(id) is not null);
         _tasks.Sweep(now, id => Get<SwarmTask>(id) is { } task && (UsageTotal.Runs(task) || ++ended <= MaxEndedTasks));
     }
 
@@ -47,36 +48,32 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, TimeP
         }
         (HistoryTable table, string[] ids) = Find(request.Of, request.Id, new LabelScope(request.AnyLabel));
         UsageSeries series = table.Series(ids, request.Range, time.GetUtcNow().ToUnixTimeSeconds());
-        series.KeptSince = _since.ToTimestamp();
+        series.KeptSince = (request.Of == Of.Task ? _since : shared.Since).ToTimestamp();
         return series;
     }
 
     private (HistoryTable Table, string[] Ids) Find(Of of, string id, LabelScope scope) => of switch
     {
-        Of.Cluster when scope.AllowsAll => (_cluster, [ClusterId]),
-        Of.Cluster => (_services, store.Read(view =>
+        Of.Cluster when scope.AllowsAll => (shared.Cluster, [SharedHistory.ClusterId]),
+        Of.Cluster => (shared.Services, store.Read(view =>
             view.List<Service>().Where(s => scope.Allows(s.Spec?.Annotations)).Select(static s => s.Id).ToArray())),
         Of.Node when !scope.AllowsAll => throw UsageRanking.NodesAreHidden(),
-        Of.Node when Get<Node>(id) is not null => (_nodes, [id]),
-        Of.Service when Get<Service>(id) is { } service && scope.Allows(service.Spec?.Annotations) => (_services, [id]),
+        Of.Node when Get<Node>(id) is not null => (shared.Nodes, [id]),
+        Of.Service when Get<Service>(id) is { } service && scope.Allows(service.Spec?.Annotations) => (shared.Services, [id]),
         Of.Task when Get<SwarmTask>(id) is { } task && scope.Allows(Get<Service>(task.ServiceId)?.Spec?.Annotations) => (_tasks, [id]),
         Of.Node or Of.Service or Of.Task => throw Refusal.NotFound($"no {of.ToString().ToLowerInvariant()} has this id; use the full id"),
         _ => throw Refusal.Invalid("of must be CLUSTER, NODE, SERVICE or TASK"),
     };
 
-    private void SampleNodes(long now)
+    private static void Put(IDictionary<string, UsageFigures> samples, string id, UsageSample used)
     {
-        UsageSample sum = UsageSample.None;
-        foreach (Node node in store.Read(static view => view.List<Node>().ToList()))
+        if (used.ToMessage() is { } figures)
         {
-            UsageSample used = latest.Of(node).Used;
-            _nodes.Add(node.Id, now, used);
-            sum = sum.Plus(used);
+            samples[id] = figures;
         }
-        _cluster.Add(ClusterId, now, sum);
     }
 
-    private void SampleTasks(long now)
+    private void SampleTasks(long now, UsageSamples samples)
     {
         foreach (Service service in store.Read(static view => view.List<Service>().ToList()))
         {
@@ -92,7 +89,7 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, TimeP
                 _tasks.Add(task.Id, now, used);
                 sum = sum.Plus(used);
             }
-            _services.Add(service.Id, now, sum);
+            Put(samples.Services, service.Id, sum);
             tasks.Clear();
         }
     }

@@ -7,7 +7,7 @@ namespace Skep.Manager.Metering;
 
 /// <summary>
 /// Keeps usage data while this manager is the leader, and frees it afterwards. None of it goes through consensus, where a large cluster's
-/// reports would outweigh all other writes. So a new leader starts with an empty history.
+/// reports would outweigh all other writes. So a new leader starts with only the <see cref="SharedHistory"/>.
 /// </summary>
 internal sealed class UsageKeeper(ClusterStore store, TimeProvider time, ILogger<UsageKeeper> logger) : ManagerLoop(time, logger)
 {
@@ -15,12 +15,14 @@ internal sealed class UsageKeeper(ClusterStore store, TimeProvider time, ILogger
 
     private volatile KeptUsage? _kept;
 
+    public SharedHistory Shared { get; } = new(store, time);
+
     /// <summary>Null unless this manager is the leader.</summary>
     public KeptUsage? Kept => _kept;
 
     protected override async Task RunAsync(CancellationToken ct)
     {
-        KeptUsage kept = _kept = new KeptUsage(store, Time);
+        KeptUsage kept = _kept = new KeptUsage(store, Time, Shared);
         try
         {
             while (true)

@@ -44,6 +44,9 @@ public sealed class UsageService : Usage.UsageBase
     public override Task<UsageSeries> Series(UsageSeriesRequest request, ServerCallContext context) =>
         Task.FromResult(Kept.History.Series(request));
 
+    public override Task<UsageSamples> Samples(UsageSamplesRequest request, ServerCallContext context) =>
+        Task.FromResult(Kept.History.Samples);
+
     public override Task<ListDataPlanesResponse> DataPlanes(ListDataPlanesRequest request, ServerCallContext context)
     {
         var paging = new Paging(request.Search, request.Offset, request.Limit);

@@ -6,6 +6,7 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 using UpdateState = Docker.Swarmkit.V1.UpdateStatus.Types.UpdateState;
@@ -22,7 +23,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
     {
         TimeSpan? timeLeft = TimeLeftOf(request.Deadline);
         var response = new DrainNodeResponse();
-        await WriteAsync(tx => response = Drain(tx, request.NodeId, timeLeft, time.GetUtcNow()));
+        await store.WriteAsync(tx => response = Drain(tx, request.NodeId, timeLeft, time.GetUtcNow()));
         LogDrain(logger, request.NodeId, response.Deadline, response.TiedTasks.Count);
         return response;
     }
@@ -45,7 +46,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
             StartedAt = time.GetUtcNow().ToTimestamp(),
             Targets = { moves.ToDictionary(static m => m.TaskId, static m => m.ToNodeId) },
         };
-        await WriteAsync(tx => StoredMoves.Rebalances.Put(tx, service.Id, rebalance));
+        await store.WriteAsync(tx => StoredMoves.Rebalances.Put(tx, service.Id, rebalance));
         LogRebalance(logger, service.Spec.Annotations.Name, moves.Count);
         return new() { Moves = { moves }, StartedAt = rebalance.StartedAt };
     }
@@ -99,26 +100,13 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
         {
             throw Refusal.Precondition($"{name} is {ObjectNames.ModeOf(service.Spec)}: only replicated services can be rebalanced");
         }
-        if (service.UpdateStatus?.State
-            is UpdateState.Updating or UpdateState.Paused or UpdateState.RollbackStarted or UpdateState.RollbackPaused)
+        if (service.HasUnfinishedUpdate())
         {
             throw Refusal.Precondition($"an update of {name} is not complete: wait for it or roll it back, and then rebalance");
         }
         if (snapshot.Tasks.Where(static t => t.IsWanted()).CountBy(static t => t.Slot).Any(static slot => slot.Value > 1))
         {
             throw Refusal.Precondition($"tasks of {name} are being replaced: rebalance when 'swarmctl service why {name}' shows none");
-        }
-    }
-
-    private async Task WriteAsync(Action<WriteTransaction> change)
-    {
-        try
-        {
-            await store.UpdateAsync(change);
-        }
-        catch (StoreException e)
-        {
-            throw Refusal.From(e);
         }
     }
 

@@ -52,7 +52,7 @@ internal static class DeploymentWriter
             writes.Enqueue(
                 (spec.CalculateSize(), tx => StoredDeployments.Specs.Put(tx, StoredDeployments.SpecKeyOf(deployment, step), spec)));
         }
-        writes.Enqueue((deployment.CalculateSize(), Commit));
+        writes.Enqueue((deployment.CalculateSize() + DeploymentHistory.MaxBytes, Commit));
         for (bool isFirst = true; writes.Count > 0; isFirst = false)
         {
             await store.UpdateAsync(tx =>
@@ -67,7 +67,7 @@ internal static class DeploymentWriter
                 {
                     writes.Dequeue().Write(tx);
                 }
-                while (writes.TryPeek(out (int Bytes, Action<WriteTransaction>) next) && tx.ChangeCount < ClusterStore.MaxChanges - 2
+                while (writes.TryPeek(out (int Bytes, Action<WriteTransaction>) next) && tx.ChangeCount < ClusterStore.MaxChanges - 3
                     && tx.SizeBytes + next.Bytes + OverheadBytes <= MaxBatchBytes);
             });
         }
@@ -81,6 +81,7 @@ internal static class DeploymentWriter
         void Commit(WriteTransaction tx)
         {
             StoredDeployments.Drafts.Remove(tx, deployment.Id);
+            DeploymentHistory.Add(tx, deployment, planned.Plan);
             StoredDeployments.Put(tx, deployment);
         }
     }

@@ -75,7 +75,7 @@ internal static class NextSteps
             bool isStuck = found.IsBlocked && waited >= StuckAfter;
             return found.Failure is { } failure ? new(index, State.Failed, failure)
                 : found.IsReady ? new(index, State.Done, found.Text)
-                : waited >= deployment.Timeout.ToTimeSpan()
+                : waited >= deployment.Timeout.ToTimeSpan() && !(now - found.HeldUntil < deployment.Timeout.ToTimeSpan())
                     ? new(index, State.Failed, $"not ready after {GoDuration.Format(deployment.Timeout)}: {found.Text}")
                 : isStuck != step.IsStuck ? new(index, State.Applied, isStuck ? found.Text : "", isStuck)
                 : null;

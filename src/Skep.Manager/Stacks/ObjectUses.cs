@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Control;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Specs;
 using Skep.Store;
 
@@ -20,7 +21,8 @@ internal static class ObjectUses
     {
         ServiceSpec[] specs =
             [.. view.List<Service>().Select(static s => s.Spec), .. StoredDeployments.Specs.All(view).Select(static s => s.Value)];
-        ServiceSpec?[] previous = withPrevious ? [.. view.List<Service>().Select(static s => s.PreviousSpec)] : [];
+        ServiceSpec?[] previous =
+            withPrevious ? [.. view.List<Service>().Select(static s => s.PreviousSpec), .. ServiceRevisions.AllSpecs(view)] : [];
         HashSet<string?> certificates = new(specs.Concat(previous).Select(SpecReferences.CertificateOf), StringComparer.OrdinalIgnoreCase);
         return
         [

@@ -284,9 +284,7 @@ internal sealed class StackPlanner
         {
             return new(Action.Update, HasNewTasks: true, IsForced: true);
         }
-        bool isPaused =
-            stored.UpdateStatus?.State is UpdateStatus.Types.UpdateState.Paused or UpdateStatus.Types.UpdateState.RollbackPaused;
-        if (service.Spec.Equals(stored.Spec) && !isPaused)
+        if (service.Spec.Equals(stored.Spec) && !stored.IsPausedByFailure())
         {
             return new(Action.None);
         }

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Loops;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Specs.Stacks;
 using Skep.Store;
 using Skep.V1;
@@ -51,6 +52,7 @@ internal sealed class StackSweeper(ClusterStore store, SemaphoreSlim gate, TimeP
             await RemoveSpecsAsync(store, ct);
             await RemoveObjectsAsync(ct);
             await TidyDeploymentsAsync(ct);
+            await DeploymentHistory.SweepAsync(store, ct);
         }
         finally
         {
@@ -78,7 +80,8 @@ internal sealed class StackSweeper(ClusterStore store, SemaphoreSlim gate, TimeP
         SwarmTask task => _awaitedTasks.Contains(task.Id),
         Node => _awaitedTasks.Count > 0,
         Resource resource => resource.Kind.StartsWith("skep.deployment", StringComparison.Ordinal)
-            || StoredDeployments.LeavingNetworks.Read(resource) is not null,
+            || StoredDeployments.LeavingNetworks.Read(resource) is not null
+            || (_hasRetiredFiles && change.Kind == StoreChangeKind.Remove && ServiceRevisions.Stored.KeyOf(resource) is not null),
         Service when _hasRetiredFiles || _awaitedTasks.Count > 0 => true,
         _ => change.Kind == StoreChangeKind.Remove && StoredDeployments.StackOf(change.Object) is not null,
     };

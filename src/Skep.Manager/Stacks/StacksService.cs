@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Listing;
 using Skep.Manager.Scheduling;
+using Skep.Manager.VolumeOperations;
 using Skep.Manager.Why;
 using Skep.Specs.Stacks;
 using Skep.Store;
@@ -46,7 +47,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         StackLimits.Check(request.Stack);
         await UntilChangedNetworksAreGoneAsync(request.Stack, context.CancellationToken);
         CancellationToken ct = context.CancellationToken;
-        return await InTurnAsync(() => ChangeAsync(() => DeployAsync(request, ct), ct), ct);
+        return await InTurnAsync(() => ChangeAsync(() => DeployAsync(request, Principal.Of(context).Name, ct), ct), ct);
     }
 
     public override Task<GetStackResponse> Get(GetStackRequest request, ServerCallContext context)
@@ -72,6 +73,11 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
             Volumes = { StackVolumes.Declared(request.Name, services.Select(static s => s.Service)) },
         });
     }
+
+    public override Task<StackHistory> History(GetStackRequest request, ServerCallContext context) => Task.FromResult(store.Read(view =>
+        StoredDeployments.Find(view, request.Name) is { } latest && StoredDeployments.IsWithin(latest, request.AnyLabel)
+            ? DeploymentHistory.Of(view, latest)
+            : throw Refusal.NotFound($"stack {UserText.Short(request.Name)} has no recorded deployments")));
 
     public override Task<ListStacksResponse> List(ListStacksRequest request, ServerCallContext context)
     {
@@ -118,7 +124,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
 
     internal StackSweeper NewSweeper() => new(store, _gate, time, logger);
 
-    private async Task<DeployStackResponse> DeployAsync(DeployStackRequest request, CancellationToken ct)
+    private async Task<DeployStackResponse> DeployAsync(DeployStackRequest request, string author, CancellationToken ct)
     {
         // The commit before this call may have resumed it on another component's thread.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -132,6 +138,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         {
             return new() { Plan = planned.Plan };
         }
+        planned.Deployment.Author = author;
         await DeploymentWriter.WriteAsync(store, planned);
         if (planned.Previous is { State: Deployment.Types.State.Running } superseded)
         {

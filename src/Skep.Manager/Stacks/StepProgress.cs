@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.VolumeOperations;
 using Skep.Manager.Why;
 using Skep.Specs;
 using Skep.Specs.Convergence;
@@ -32,6 +33,9 @@ internal sealed record StepProgress(string Text)
 
     /// <summary>Whether no task is starting, and the missing ones have no node.</summary>
     public bool IsBlocked { get; init; }
+
+    /// <summary>The end of the wait for a promotion. Canaries have their own deadline, so the step's timeout starts then.</summary>
+    public DateTimeOffset? HeldUntil { get; init; }
 
     /// <summary>Why waiting longer would not help; null otherwise.</summary>
     public string? Failure { get; init; }
@@ -72,9 +76,8 @@ internal sealed record StepProgress(string Text)
         List<SwarmTask> current = [.. tasks.Where(t => service.IsCurrent(t) && !check.IsDirty(t, cluster.NodeOf(t)))];
         Node[] nodes = [.. tasks.Select(cluster.NodeOf).OfType<Node>().DistinctBy(static n => n.Id)];
         var view = new ProgressView(new(service, tasks, current.Select(static t => t.Id).ToHashSet(), nodes));
-        UpdateState? update = service.UpdateStatus?.State;
         SlotProgress? ended = view.Slots.FirstOrDefault(static s => s.State == SlotState.GivenUp && !IsDone(s));
-        if (update is UpdateState.Paused or UpdateState.RollbackPaused)
+        if (service.IsPausedByFailure())
         {
             string why = new ServiceExplainer(cluster).FirstReason(service)?.Summary ?? service.UpdateStatus!.Message;
             return Failed(why) with { HasGivenUp = ended is not null };
@@ -85,7 +88,7 @@ internal sealed record StepProgress(string Text)
             return Failed($"{what}: {EndingOf(ended.Task, cluster)}") with { HasGivenUp = true };
         }
         bool isComplete = (ulong)view.Slots.Count == view.Wanted && (view.Wanted > 0 || !view.IsGlobal);
-        bool isHealthy = isComplete && view.Slots.All(IsDone) && update is not (UpdateState.Updating or UpdateState.RollbackStarted);
+        bool isHealthy = isComplete && view.Slots.All(IsDone) && !service.HasUnfinishedUpdate();
         TimeSpan monitor = view.IsJob ? TimeSpan.Zero : ServiceDefaults.TimeOf(service.Spec.Update?.Monitor, ServiceDefaults.UpdateMonitor);
         bool isReady = isHealthy && (view.IsJob || view.Slots.All(s => s.Task.HasEnded() || cluster.Now - s.Task.ReportedAt() >= monitor));
         if (!isReady && CrashLoopOf(service, current, since, cluster) is { } loop)
@@ -100,6 +103,8 @@ internal sealed record StepProgress(string Text)
             IsHealthy = isHealthy,
             IsReady = isReady,
             IsBlocked = view.IsStuck && !isHealthy,
+            HeldUntil = service.AwaitsPromotion() ? cluster.Now
+                : SkepLabels.Of(service).Canaries is null ? null : service.UpdateStatus?.StartedAt?.ToDateTimeOffset(),
         };
 
         bool HasStarted(SlotProgress slot) => IsDone(slot) || slot is { State: SlotState.Starting, Task.Status.State: TaskState.Running }
@@ -146,10 +151,11 @@ internal sealed record StepProgress(string Text)
         {
             return null;
         }
+        string recorded = cluster.RevisionsOf(service).RollbackCause?.Message ?? service.UpdateStatus.Message;
         SwarmTask? failed = cluster.TasksOf(service.Id)
             .Where(t => t.SpecVersion?.Index == step.SpecVersion && t.HasEnded() && t.Observed() != TaskState.Shutdown)
             .MinBy(static t => t.ReportedAt());
-        return $"the update was rolled back: {(failed is null ? service.UpdateStatus.Message : EndingOf(failed, cluster))}";
+        return $"the update was rolled back: {(failed is null ? recorded : EndingOf(failed, cluster))}";
     }
 
     private static string EndingOf(SwarmTask task, WhySnapshot cluster) =>

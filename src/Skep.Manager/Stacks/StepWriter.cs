@@ -33,10 +33,10 @@ internal static class StepWriter
             ServiceSpec? spec = starts ? StoredDeployments.Specs.Find(tx, key) : null;
             Service? stored = tx.Get<Service>(step.ServiceId);
             recordBytes += 1024;
-            long bytes = tx.SizeBytes + recordBytes + (spec is null ? 0 : spec.CalculateSize() + (stored?.CalculateSize() ?? 0));
+            long bytes = tx.SizeBytes + recordBytes + (spec is null ? 0 : (2 * spec.CalculateSize()) + (stored?.CalculateSize() ?? 0));
 
             // The claims of a service's routes may need the rest of the transaction.
-            int maxChanges = ServiceRoutes.MayHave(spec) ? ClusterStore.MaxChanges / 4 : ClusterStore.MaxChanges - 4;
+            int maxChanges = ServiceRoutes.MayHave(spec) ? ClusterStore.MaxChanges / 4 : ClusterStore.MaxChanges - 12;
             if (change != changes[0] && (tx.ChangeCount > maxChanges || bytes > ClusterStore.MaxTransactionBytes * 3 / 4))
             {
                 break;
@@ -108,7 +108,11 @@ internal static class StepWriter
         var scope = new LabelScope(deployment.AnyLabel);
 
         // The plan has checked that no two services end up with the same route.
-        var admission = new Admission(tx, errors, now, scope) { Routes = new(tx, scope) { SpecAfter = static _ => null } };
+        var admission = new Admission(tx, errors, now, scope)
+        {
+            Routes = new(tx, scope) { SpecAfter = static _ => null },
+            Author = new(deployment.Author, deployment.Number),
+        };
         Service? service = stored is null
             ? admission.CreateService(spec)
             : admission.UpdateService(new() { ServiceId = stored.Id, ServiceVersion = stored.Meta.Version, Spec = spec });

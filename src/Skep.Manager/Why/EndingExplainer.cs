@@ -13,20 +13,6 @@ internal static class EndingExplainer
     private const long MiB = 1 << 20;
     private const long GiB = 1 << 30;
 
-    // Texts in errors of engines and registries about images that cannot be pulled.
-    private static readonly string[] ImageErrors =
-    [
-        "no such image",
-        "pull access denied",
-        "manifest unknown",
-        "manifest for",
-        "repository does not exist",
-        "image not found",
-        "pulling image",
-        "pull image",
-        "unauthorized: authentication required", "not found: manifest", "invalid reference format",
-    ];
-
     private static readonly string[] LoginErrors = ["unauthorized:", "no basic auth credentials"];
 
     /// <summary>Why a task failed; null if it succeeded, was stopped, or has not ended.</summary>
@@ -37,7 +23,7 @@ internal static class EndingExplainer
         string text = status.Err.Length > 0 ? status.Err : status.Message;
         Reason? reason = status.State switch
         {
-            TaskState.Rejected when IsAboutImage(text) => new()
+            TaskState.Rejected when TaskErrors.IsAboutImage(text) => new()
             {
                 Kind = Reason.Types.Kind.Image,
                 Summary = $"{where} cannot pull image {task.Spec?.Container?.Image}: {text}",
@@ -53,7 +39,7 @@ internal static class EndingExplainer
                     : text.Contains("No space left on device", StringComparison.OrdinalIgnoreCase) ? $"Free disk space on {where}."
                     : "Correct the service spec with swarmctl service update.",
             },
-            TaskState.Failed when NeverStarted(status) => new()
+            TaskState.Failed when TaskErrors.NeverStarted(status) => new()
             {
                 Kind = Reason.Types.Kind.NotStarted,
                 Summary = $"{where} could not start it: {text}",
@@ -63,8 +49,8 @@ internal static class EndingExplainer
             {
                 Kind = Reason.Types.Kind.Failed,
                 Summary = $"it failed on {where}{ExitOf(status)}: {text}",
-                Mend = IsOutOfMemory(text) ? MemoryRemedy(task, where, serviceName)
-                    : IsUnhealthy(text)
+                Mend = TaskErrors.IsOutOfMemory(text) ? MemoryRemedy(task, where, serviceName)
+                    : TaskErrors.IsUnhealthy(text)
                     ? "Fix what its health check reports, or allow more time with --health-start-period or --health-retries. "
                         + $"See its output: swarmctl service logs {serviceName}"
                     : $"See its output: swarmctl service logs {serviceName}",
@@ -83,7 +69,7 @@ internal static class EndingExplainer
             if (FrameworkTasks.FrameworkOf(task) is not null && reason.Kind is not (Reason.Types.Kind.Image or Reason.Types.Kind.NodeDown))
             {
                 reason.Mend = reason.Kind != Reason.Types.Kind.Failed ? "Correct the task definition in its framework."
-                    : IsOutOfMemory(text) ? "Give the task more memory in its framework."
+                    : TaskErrors.IsOutOfMemory(text) ? "Give the task more memory in its framework."
                     : $"See its output: swarmctl task logs {task.Id}";
             }
             reason.EngineMessage = text;
@@ -94,10 +80,6 @@ internal static class EndingExplainer
         return reason;
     }
 
-    /// <summary>Whether a task's error says that the kernel killed it for lack of memory.</summary>
-    public static bool IsOutOfMemory(string error) =>
-        error.StartsWith("task: non-zero exit", StringComparison.Ordinal) && error.Contains("): out of memory", StringComparison.Ordinal);
-
     /// <summary>The memory limit to advise after a task has exceeded that of its spec; null if the spec has none.</summary>
     public static long? HigherMemoryLimit(TaskSpec? spec) =>
         spec?.Resources?.Limits?.MemoryBytes is > 0 and < long.MaxValue / 4 and long limit ? ((2 * limit) + MiB - 1) / MiB * MiB : null;
@@ -105,19 +87,10 @@ internal static class EndingExplainer
     /// <summary>A size of whole MiB as the value of a flag.</summary>
     public static string FlagValue(long sizeBytes) => sizeBytes % GiB == 0 ? $"{sizeBytes / GiB}GiB" : $"{sizeBytes / MiB}MiB";
 
-    private static bool IsUnhealthy(string error) => error.Contains("unhealthy container", StringComparison.Ordinal);
-
     private static string MemoryRemedy(SwarmTask task, string where, string serviceName) => HigherMemoryLimit(task.Spec) is { } higher
         ? $"Raise its memory limit of {AmountText.Size(task.Spec.Resources.Limits.MemoryBytes)}: "
             + $"swarmctl service update {serviceName} --memory-limit {FlagValue(higher)}"
         : $"It has no memory limit, so {where} ran out of memory. Set --memory-reservation to what it needs, or limit other services.";
-
-    // If an engine cannot start the task, it fails in the state STARTING. A program that has already ended has an exit code, and one that
-    // was found unhealthy has run.
-    private static bool NeverStarted(Docker.Swarmkit.V1.TaskStatus status) =>
-        status.Message == "starting"
-        && !status.Err.StartsWith("task: non-zero exit", StringComparison.Ordinal)
-        && !IsUnhealthy(status.Err);
 
     private static string StartRemedy(string text, string where)
     {
@@ -142,6 +115,4 @@ internal static class EndingExplainer
         };
         return code == 0 ? "" : $" with exit code {code}{meaning}";
     }
-
-    private static bool IsAboutImage(string text) => ImageErrors.Any(w => text.Contains(w, StringComparison.OrdinalIgnoreCase));
 }

@@ -1,5 +1,8 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 using Kind = Skep.V1.Reason.Types.Kind;
@@ -11,6 +14,7 @@ namespace Skep.Manager.Why;
 internal static class FixFinder
 {
     private const int MaxFixes = 6;
+    private const int MaxChanges = 50;
 
     /// <summary>The fixes for a service, the best first.</summary>
     public static IEnumerable<Fix> For(Service service, WhySnapshot cluster, ClusterStore store)
@@ -19,7 +23,13 @@ internal static class FixFinder
         HashSet<Kind> reasons = [.. why.Reasons.Concat(why.Tasks.SelectMany(static t => t.Reasons)).Select(static r => r.Kind)];
         var fixes = new List<Fix>();
         Fix? moreMemory = MoreMemory(service, why, cluster);
-        if (service is { UpdateStatus.State: State.Paused, PreviousSpec: not null })
+        Fix? lastHealthy = ToLastHealthy(service, cluster);
+        if (lastHealthy is not null)
+        {
+            fixes.Add(lastHealthy);
+        }
+        else if (service is { UpdateStatus.State: State.Paused, PreviousSpec: { } previous } && !service.AwaitsPromotion()
+            && !ServiceRevisions.IsSame(previous, service.Spec))
         {
             // A forced update would overwrite the previous spec, which a rollback needs.
             fixes.Add(FixRequests.RollBack(service, "The service reverts to its previous spec."));
@@ -36,13 +46,34 @@ internal static class FixFinder
         {
             fixes.AddRange(new PlacementFixes(service, cluster, store).Find());
         }
-        return fixes.Take(MaxFixes);
+        return fixes.Take(MaxFixes).Select(fix => WithPreview(fix, service, cluster));
+    }
+
+    /// <summary>Null unless the current revision has failed, and the last healthy one has another spec.</summary>
+    public static Fix? ToLastHealthy(Service service, WhySnapshot cluster) =>
+        cluster.RevisionsOf(service) is { All: [{ State: Revision.Types.State.Failed } current, ..], LastHealthy: { } healthy } revisions
+        && current.Restores != healthy.Number && revisions.WhyNotRestorable(healthy) is null
+            ? revisions.RollBack(healthy)
+            : null;
+
+    /// <summary>Adds what a fix changes, and how many running tasks it replaces.</summary>
+    public static Fix WithPreview(Fix fix, Service service, WhySnapshot cluster)
+    {
+        if (fix.UpdateService is { } request)
+        {
+            ServiceSpec spec = request.Rollback == UpdateServiceRequest.Types.Rollback.Previous ? service.PreviousSpec : request.Spec;
+            var check = new DirtyCheck(new() { Spec = spec, SpecVersion = LabelLevel.Record(LabelLevel.MaxIndex, SkepLabels.Level) });
+            fix.Changes.Add(SpecChanges.Between(service.Spec, spec, withValues: true).Take(MaxChanges));
+            fix.ReplacedTasks = (ulong)cluster.TasksOf(service.Id)
+                .Count(t => t.IsWanted() && t.Observed() == TaskState.Running && check.IsDirty(t, cluster.NodeOf(t)));
+        }
+        return fix;
     }
 
     // Null unless a task has exceeded the limit that the service has now. A task that has left the history had the current spec.
     private static Fix? MoreMemory(Service service, ServiceExplanation why, WhySnapshot cluster)
     {
-        if (why.Reasons.FirstOrDefault(static r => EndingExplainer.IsOutOfMemory(r.EngineMessage)) is not { } reason
+        if (why.Reasons.FirstOrDefault(static r => TaskErrors.IsOutOfMemory(r.EngineMessage)) is not { } reason
             || EndingExplainer.HigherMemoryLimit(service.Spec.Task) is not { } higher
             || cluster.TasksOf(service.Id).Any(t => t.Id == reason.FailedTaskId && EndingExplainer.HigherMemoryLimit(t.Spec) != higher))
         {

@@ -23,6 +23,16 @@ internal static class FixRequests
         return fix;
     }
 
+    /// <summary>Gives a service the spec of one of its revisions.</summary>
+    public static Fix Restore(Service service, ServiceSpec spec, Revision revision)
+    {
+        string how = revision.State == Revision.Types.State.Healthy ? ", which was healthy" : "";
+        Fix fix = Update(service, spec, $"Roll back to revision {revision.Number}", $"Deploys the spec of that revision{how}.");
+        fix.Command = Line(["service", "rollback", service.Spec.Annotations.Name, "--to", $"{revision.Number}"]);
+        fix.Revision = revision.Number;
+        return fix;
+    }
+
     /// <summary>Activates a node.</summary>
     /// <param name="active">The node with its new spec.</param>
     /// <param name="name">A name that identifies this node uniquely to swarmctl.</param>

@@ -145,8 +145,9 @@ internal static class PlacementExplainer
         NodeState nearest = nodes.MinBy(n => task.Constraints.Count(c => !c.IsMetBy(n.Node)))!;
         string name = ObjectNames.Of(nearest.Node);
         List<Constraint> unmet = [.. task.Constraints.Where(c => !c.IsMetBy(nearest.Node))];
-        IEnumerable<string> text = unmet.Select(c =>
-            $"requires {c}; {name} has {(ConstraintMatching.ValueOf(c.Key, nearest.Node) is { Length: > 0 } value ? value : "none")}");
+        IEnumerable<string> text = unmet.Select(c => ConstraintMatching.ValueOf(c.Key, nearest.Node) is var value && value == name
+            ? $"requires {c}"
+            : $"requires {c}; {name} has {(value is { Length: > 0 } ? value : "none")}");
         Constraint first = unmet[0];
         string advice = first.Equal && first.Key.StartsWith(ConstraintMatching.NodeLabelPrefix, StringComparison.OrdinalIgnoreCase)
             ? $"swarmctl node update {name} --label-add {first.Key[ConstraintMatching.NodeLabelPrefix.Length..]}={first.Value}, "

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -27,8 +28,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             return Digest(service).HasConverged;
         }
         TaskCounts count = cluster.CountOf(service);
-        if (service.UpdateStatus?.State is State.Updating or State.Paused or State.RollbackStarted or State.RollbackPaused
-            || Instability(service) is not null)
+        if (service.HasUnfinishedUpdate() || Instability(service) is not null)
         {
             return false;
         }
@@ -98,6 +98,9 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     public Reason? ReasonFor(ServiceDigest service) =>
         (service.Cause is { } task ? TaskExplainer.MainReason(_tasks.Explain(task)) : null) ?? FirstReason(service.Service);
 
+    /// <inheritdoc cref="Headline.Of"/>
+    public string HeadlineOf(ServiceDigest service, Reason? reason) => Headline.Of(service, reason, cluster);
+
     private IEnumerable<Reason> UnservedUses(Service service) => SkepLabels.Of(service) is { Used.Count: > 0 } labels
         ? UsesRules.Unserved(labels, cluster.Nodes).Select(static u => new Reason { Summary = u.Problem, Mend = $"Run {u.Fix}" })
         : [];
@@ -118,7 +121,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
 
     private (RowState State, SwarmTask? Cause) TroubleOf(Service service)
     {
-        if (service.UpdateStatus?.State is State.Paused or State.RollbackPaused)
+        if (service.IsPausedByFailure())
         {
             return (RowState.Paused, null);
         }
@@ -132,7 +135,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         SwarmTask? refused = troubled.Find(IsRefused) ?? troubled.Find(cluster.IsLost);
         return troubled.Take(MaxTasks).FirstOrDefault(IsFailing) is { } failing ? (RowState.Failing, failing)
             : refused is not null || IsWithoutNode(service) ? (RowState.Waiting, refused)
-            : service.UpdateStatus?.State is State.Updating or State.RollbackStarted ? (RowState.Updating, null)
+            : service.HasUnfinishedUpdate() ? (RowState.Updating, null)
             : (RowState.Starting, null);
     }
 
@@ -248,6 +251,14 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         string name = service.Spec.Annotations.Name;
         switch (update.State)
         {
+            case State.Paused when service.AwaitsPromotion():
+                return new()
+                {
+                    Kind = Kind.Canary,
+                    Summary = update.Message,
+                    Mend = $"Run swarmctl service promote {name} to continue, or swarmctl service rollback {name} to cancel.",
+                    Since = update.StartedAt,
+                };
             case State.Paused or State.RollbackPaused:
                 // The message ends with the id of the failed task.
                 string taskId = update.Message.Split(' ')[^1];

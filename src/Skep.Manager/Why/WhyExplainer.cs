@@ -9,6 +9,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Sites.Explanations;
 using Skep.Manager.VolumeOperations;
+using Skep.Specs.Schedules;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
@@ -42,6 +43,12 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
     /// <summary>The stacks whose deployment has failed or is stuck.</summary>
     internal Func<IEnumerable<StackBrief>> TroubledStacks { get; init; } = static () => [];
 
+    /// <summary>What the autoscaler has decided for a service.</summary>
+    internal Func<Service, IEnumerable<Reason>> ScalingNotes { get; init; } = static _ => [];
+
+    /// <summary>The receivers that do not accept alerts.</summary>
+    internal Func<IEnumerable<string>> AlertProblems { get; init; } = static () => [];
+
     /// <summary>Explains why a task is not running. The task is specified by id or unique id prefix.</summary>
     public override async Task<WhyTaskResponse> WhyTask(WhyTaskRequest request, ServerCallContext context)
     {
@@ -72,7 +79,14 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         }
         Service service = store.Read(view => view.ByName<Service>(request.Service)) ?? One<Service>(request.Service, "service");
         WhySnapshot cluster = Digest.Snapshot();
-        ServiceExplanation explanation = new ServiceExplainer(cluster).Explain(service);
+        var explainer = new ServiceExplainer(cluster);
+        ServiceExplanation explanation = explainer.Explain(service);
+        if (!explanation.Converged && explainer.Digest(service) is var digest)
+        {
+            explanation.Headline = explainer.HeadlineOf(digest, explainer.ReasonFor(digest));
+        }
+        AddRevision(explanation, cluster.RevisionsOf(service));
+        explanation.Notes.Add(ScalingNotes(service));
         explanation.Reasons.Add(ServiceNetworking.Problems(service, cluster, Health?.NetworkFindings() ?? []));
         explanation.Reasons.Add(Routes?.ProblemsOf(service) ?? []);
         explanation.Notes.Add(ServiceNetworking.Notes(service, cluster));
@@ -97,6 +111,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         if (!request.OnlyCounts)
         {
             Routes?.AddProblemsTo(status);
+            status.AlertProblems.Add(AlertProblems());
             status.VolumeProblems.Add(store.Read(view => VolumeProblems.Of(view, time.GetUtcNow())));
         }
         status.ImageProblems.Add(request.OnlyCounts || Images is null ? [] : await Images.ProblemsAsync(context.CancellationToken));
@@ -129,6 +144,22 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         PathTester.Validate(request);
         PathFacts facts = new PathReader(store, Digest.Snapshot(), new(request.AnyLabel)).Read(request);
         return Paths?.TestAsync(facts, request, context.CancellationToken) ?? base.WhyNetwork(request, context);
+    }
+
+    public override Task<NodeLossResponse> NodeLoss(NodeLossRequest request, ServerCallContext context) => Task.Run(() =>
+    {
+        var trial = new NodeLossTrial(store, Digest.Snapshot());
+        return request.NodeId.Length > 0 ? trial.Of(request.NodeId) : trial.OfEach();
+    });
+
+    private static void AddRevision(ServiceExplanation explanation, RevisionView revisions)
+    {
+        explanation.Revision = revisions.All is [var current, ..] ? revisions.Describe(current, withValues: false) : null;
+        if (revisions.RollbackCause is { } failed)
+        {
+            string summary = $"revision {failed.Number} was rolled back: {failed.Message}";
+            explanation.Notes.Add(new Reason { Kind = Reason.Types.Kind.RollingBack, Summary = summary });
+        }
     }
 
     private T One<T>(string wanted, string kind)

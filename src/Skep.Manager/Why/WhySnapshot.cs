@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Updates;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
 using Skep.Scheduling;
@@ -23,6 +24,8 @@ internal sealed class WhySnapshot(
     private readonly Dictionary<string, Service?> _services = new(StringComparer.Ordinal);
     private readonly Dictionary<string, JobSchedule?> _schedules = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredFailures?> _failures = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, StoredCanary?> _canaries = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, RevisionView> _revisions = new(StringComparer.Ordinal);
 
     /// <summary>The time of the call.</summary>
     public DateTimeOffset Now => now;
@@ -80,6 +83,11 @@ internal sealed class WhySnapshot(
 
     /// <summary>The failures of a service; null if it has had none.</summary>
     public StoredFailures? FailuresOf(Service service) => Once(_failures, service.Id, ServiceFailures.Stored.Find);
+
+    public RevisionView RevisionsOf(Service service) =>
+        _revisions.GetValueOrDefault(service.Id) ?? (_revisions[service.Id] = new(store, this, service));
+
+    public bool IsCanary(SwarmTask task) => Once(_canaries, task.ServiceId, Canaries.Stored.Find)?.Slots.Contains(task.Slot) == true;
 
     /// <summary>The state of a scheduled job; null for other services.</summary>
     public JobSchedule? ScheduleOf(Service service) => service.Spec?.IsJob() != true ? null

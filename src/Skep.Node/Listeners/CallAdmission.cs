@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Skep.Access;
 using Skep.Access.Admission;
 using Skep.Access.Calls;
+using Skep.Api;
 using Skep.Api.Calls;
 using Skep.Identity;
 using Skep.Identity.Authorization;

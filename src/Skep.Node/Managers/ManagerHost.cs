@@ -69,7 +69,11 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         };
         _parts = new ManagerParts(
             Store, log.Groups, node.Identity, node.Keys, transport, services.Fleet, services.LeaderLoops,
-            FormerManagerBlobs.DirectoryIn(node.State), node.Time, node.Logs);
+            FormerManagerBlobs.DirectoryIn(node.State), Path.Combine(node.State.Root, "incidents"), node.Time, node.Logs)
+        {
+            Streams = services.Streams,
+            ConsoleUrl = services.ConsoleUrl,
+        };
         _parts.Managers.ServicesBackup = services.BackUpAsync;
         _leaderMethods = new LeaderMethods(_parts, node.Logger<LeaderMethods>());
         _uplinkLoop = new UplinkLoop(
@@ -208,6 +212,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             ServiceMetrics.Start(() => Store.Members.View.IsLeading ? _parts.Lists.ServiceCounts() : [], TimeProvider.System),
             SiteCertificateMetrics.Start(
                 () => Store.Members.View.IsLeading ? [.. _parts.SiteCertificates.Statuses().Values] : [], TimeProvider.System),
+            IncidentMetrics.Start(_parts.Alerts, () => Store.Members.View.IsLeading),
             StackMetrics.Start(() => Store.Members.View.IsLeading ? _parts.Stacks.DeploymentStates() : [], TimeProvider.System),
         ];
         _parts.Start();
@@ -284,6 +289,8 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         services.AddSingleton(parts.Lists);
         services.AddSingleton(parts.Moves);
         services.AddSingleton(parts.Jobs);
+        services.AddSingleton(parts.Rollouts);
+        services.AddSingleton(parts.Alerts);
         services.AddSingleton(parts.Dispatcher);
         services.AddSingleton(parts.Endpoints);
         services.AddSingleton(parts.Routers);
@@ -322,6 +329,8 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         routes.MapGrpcService<Skep.Manager.Listing.ListsService>();
         routes.MapGrpcService<Skep.Manager.Moves.MovesService>();
         routes.MapGrpcService<Skep.Manager.Jobs.JobsService>();
+        routes.MapGrpcService<Skep.Manager.Rollouts.RolloutsService>();
+        routes.MapGrpcService<Skep.Manager.Alerts.AlertsService>();
         routes.MapGrpcService<Skep.Manager.Dispatch.DispatcherService>();
         routes.MapGrpcService<Skep.Manager.Endpoints.EndpointsService>();
         routes.MapGrpcService<Skep.Manager.Sites.Routers.RoutersService>();

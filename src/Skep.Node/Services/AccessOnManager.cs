@@ -50,6 +50,7 @@ internal sealed class AccessOnManager : IManagerService
         var users = new ClusterUsers(_passwords, _sync);
         services.AddSingleton(audit).AddSingleton(users)
             .AddSingleton(new PeopleService(store, _sync))
+            .AddSingleton(new TokensService(store, _node.Time))
             .AddSingleton(new LoginsService(users, store, _passwords, audit, _node.Time))
             .AddSingleton(new CallInterceptor(store, audit, _node.Time))
             .AddGrpc(static grpc => grpc.Interceptors.Add<CallInterceptor>());
@@ -59,6 +60,7 @@ internal sealed class AccessOnManager : IManagerService
     {
         routes.MapGrpcService<ClusterUsers>();
         routes.MapGrpcService<PeopleService>();
+        routes.MapGrpcService<TokensService>();
         routes.MapGrpcService<LoginsService>();
         routes.MapGrpcService<AuditService>();
     }

@@ -28,8 +28,17 @@ internal sealed class ConsoleOnManager : IManagerService
         var named = new ConsoleCertificate(store);
         options = options is null ? null : options with { ClusterHost = named.Host, TlsForName = named.For };
         _node = node;
-        _console = new ConsoleService(new ConsoleManager(node.Options.Hostname, gateway, others.Urls), options, node.Time, node.Logs);
+        var manager = new ConsoleManager(node.Options.Hostname, gateway, others.Urls)
+        {
+            HasLeader = () => node.Store.Members.View.LeaderId != 0,
+            ClusterName = ConsoleFlags.ClusterNameOf(node.Options),
+        };
+        _console = new ConsoleService(manager, options, node.Time, node.Logs);
+        Url = () => options?.Url ?? (others.Urls() is [var other, ..] ? other : null);
     }
+
+    /// <summary>The URL of this console, or else of another manager's; null if there is none.</summary>
+    public Func<string?> Url { get; }
 
     public IReadOnlyList<ServiceGroupPlan> Groups => [];
 

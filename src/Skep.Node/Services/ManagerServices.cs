@@ -4,6 +4,7 @@ using System.Net;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Skep.Manager;
 using Skep.Manager.Backups;
 using Skep.Manager.Loops;
 using Skep.Manager.Scheduling;
@@ -40,6 +41,10 @@ internal sealed partial class ManagerServices : IAsyncDisposable
 
     /// <summary>What the scheduler shares with the services.</summary>
     public SharedFleet Fleet => _node.Fleet;
+
+    public StreamsFacts Streams => _services.OfType<StreamsOnManager>().Single().Facts;
+
+    public Func<string?> ConsoleUrl => _services.OfType<ConsoleOnManager>().Single().Url;
 
     /// <summary>The services' loops that run while this manager leads.</summary>
     public IEnumerable<ManagerLoop> LeaderLoops => _services.SelectMany(static service => service.LeaderLoops);

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Skep.Api;
 using Skep.Identity.Authorization;
+using Skep.Manager;
 using Skep.Manager.Backups;
 using Skep.Node.Relay;
 using Skep.Node.Services.Streams;
@@ -62,6 +63,8 @@ internal sealed class StreamsOnManager : IManagerService
 
     /// <summary>The users' SCRAM credentials.</summary>
     public ScramCredentials Credentials { get; }
+
+    public StreamsFacts Facts => new(_overview.Describe, _overview.NodesOfDownBrokers, _overview.LagOf);
 
     public IReadOnlyList<ServiceGroupPlan> Groups { get; }
 

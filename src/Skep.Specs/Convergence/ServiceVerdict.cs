@@ -45,7 +45,7 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
         {
             rolledBack ??= (message, EndingIn(message, snapshot.Tasks));
         }
-        else if (!service.Spec.Equals(requested.Spec))
+        else if (!HasSpec(service, requested.Spec))
         {
             return new(view, Outcome.Failed, "another change replaced this one before the service had converged");
         }
@@ -53,7 +53,7 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
         {
             return new(view, Outcome.Converged, $"its schedule is {schedule}");
         }
-        if (update is State.Paused or State.RollbackPaused || (update == State.RollbackCompleted && rolledBack is not null))
+        if (service.IsPausedByFailure() || (update == State.RollbackCompleted && rolledBack is not null))
         {
             (string why, string ending) = rolledBack ?? (message, EndingIn(message, snapshot.Tasks));
             return new(view, Outcome.Failed, why, ending);
@@ -63,7 +63,7 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
             ? string.Join(' ', view.Slots.Select(x => x.Task.Id).Prepend(view.IsStuck ? "stuck" : "as requested"))
             : "";
         DateTimeOffset since = before is not null && before._trend == trend ? before._since : now;
-        bool updating = update is State.Updating or State.RollbackStarted;
+        bool updating = service.HasUnfinishedUpdate();
         bool lasts = now - since >= MonitorTime(service, updating);
         ServiceVerdict verdict = view switch
         {
@@ -80,6 +80,9 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
         };
         return verdict with { _trend = trend, _since = since, _rolledBack = rolledBack };
     }
+
+    private static bool HasSpec(Service service, ServiceSpec spec) => service.Spec.Equals(
+        SkepLabels.Of(service).Autoscaling is null ? spec : new ServiceSpec(spec) { Replicated = service.Spec.Replicated });
 
     private static bool IsRollback(Service service) =>
         service.UpdateStatus?.State is State.RollbackStarted or State.RollbackPaused or State.RollbackCompleted;

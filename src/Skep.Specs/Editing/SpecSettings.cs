@@ -30,6 +30,8 @@ internal static class SpecSettings
             One(F.MaxConcurrent, $"{spec.ReplicatedJob?.MaxConcurrent}", $"{replicas}"),
             One(F.Schedule, labels[SkepLabels.Schedule]),
             One(F.TimeZone, labels[SkepLabels.TimeZone]),
+            One(F.Autoscale, labels[SkepLabels.Autoscale]),
+            One(F.UpdateCanary, labels[SkepLabels.Canary]),
             .. Resources(task.Resources ?? new()),
             Pairs(F.Label, PairList.Format(spec.Annotations?.Labels).Except([$"{SkepLabels.Gui.Name}={gui}"])
                 .Where(pair => !ofOtherFlags.Contains(PairList.NameOf(pair)))),

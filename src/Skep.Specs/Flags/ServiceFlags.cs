@@ -1,3 +1,5 @@
+using Skep.V1;
+
 namespace Skep.Specs.Flags;
 
 /// <summary>
@@ -133,6 +135,12 @@ public static class ServiceFlags
     public static readonly Flag Schedule = Flag.Text(
         "--schedule", "run the service as a job at these times, such as '0 3 * * *' or @daily; empty makes it an ordinary job", "cron");
     public static readonly Flag TimeZone = Flag.Text("--time-zone", "time zone of --schedule, such as Europe/Berlin (default UTC)", "zone");
+
+    public static readonly Flag Autoscale = Flag.Text(
+        "--autoscale", "scale by load: min=2,max=10 with cpu=70%, requests=100 or lag=1000,group=NAME; or off", "policy");
+
+    public static readonly Flag UpdateCanary = Flag.Text(
+        "--update-canary", "test updates with N tasks beside the old ones: N[,promote-after=5m][,deadline=1h]; 0 for none", "policy");
     public static readonly Flag MaxConcurrent = Flag.Count(
         "--max-concurrent", "maximum number of concurrent tasks of a replicated job (default equal to --replicas)");
     public static readonly Flag MemorySwap = Flag.Text(
@@ -213,7 +221,7 @@ public static class ServiceFlags
             Others = [ContainerLabel, Group],
             CreateOnly = [EnvFile, GuiFlag.Gui, Runtime],
         },
-        new("Replicas and placement", MaxConcurrent, Replicas, ReplicasMaxPerNode, Schedule, TimeZone)
+        new("Replicas and placement", Autoscale, MaxConcurrent, Replicas, ReplicasMaxPerNode, Schedule, TimeZone)
         {
             Replaceable = [Constraint],
             Others = [PlacementPref],
@@ -250,7 +258,7 @@ public static class ServiceFlags
             Others = [Device, SecurityOpt, Sysctl],
         },
         new("Health and restarts", [.. HealthFlags.All, RestartCondition, RestartDelay, RestartMaxAttempts, RestartWindow]),
-        new("Updates and rollbacks", [.. Rollback.All, .. Update.All]) { UpdateOnly = [Force, RollbackNow] },
+        new("Updates and rollbacks", [.. Rollback.All, .. Update.All, UpdateCanary]) { UpdateOnly = [Force, RollbackNow] },
     ];
 
     /// <summary>The flags of <c>service create</c>.</summary>

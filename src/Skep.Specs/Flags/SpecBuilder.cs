@@ -20,7 +20,7 @@ public static class SpecBuilder
         task.ForceUpdate += flags.Switch(F.Force, false) ? 1u : 0;
         spec.Annotations.Name = flags.Text(F.Name, spec.Annotations.Name);
         MergeLabels(flags, spec.Annotations);
-        ScheduleFlags.Merge(flags, spec);
+        LabelFlags.Merge(flags, spec);
         bool isNew = spec.ModeCase == ServiceSpec.ModeOneofCase.None;
         ModeMerge.Merge(flags, spec);
         ProgramMerge.Merge(flags, task);

@@ -123,6 +123,14 @@ public readonly struct SkepLabels
     /// <summary>The time zone of <see cref="Schedule"/>. Only managers need to know the zone, so admission looks it up.</summary>
     public static readonly ServiceLabel TimeZone = Row(new("skep.time-zone", Level: 2, Validate: CronSchedule.ErrorOfZoneName));
 
+    /// <summary>Tests each update with some tasks beside the old ones.</summary>
+    public static readonly ServiceLabel Canary = Row(new(
+        "skep.canary", Level: 2, Validate: static value => ErrorOf("skep.canary", value, CanaryPolicy.Parse)));
+
+    /// <summary>Lets the leader set the number of replicas.</summary>
+    public static readonly ServiceLabel Autoscale = Row(new(
+        "skep.autoscale", Level: 2, Validate: static value => ErrorOf("skep.autoscale", value, AutoscalePolicy.Parse)));
+
     private readonly Annotations? _annotations;
     private readonly int _recorded;
 
@@ -138,7 +146,8 @@ public readonly struct SkepLabels
     public static IReadOnlyList<ServiceLabel> HostOptionLabels { get; } = [Privileged, Devices, SecurityOpt, Ports];
 
     /// <summary>The labels that have their own flags and their own lines in a service's summary.</summary>
-    public static IReadOnlyList<ServiceLabel> FlagLabels { get; } = [.. HostOptionLabels, Route, RouteCertificate, Schedule, TimeZone];
+    public static IReadOnlyList<ServiceLabel> FlagLabels { get; } =
+        [.. HostOptionLabels, Route, RouteCertificate, Schedule, TimeZone, Canary, Autoscale];
 
     /// <summary>The share; <see cref="RolePaths.None"/> without one.</summary>
     public string Share => this[Role] ?? RolePaths.None;
@@ -151,6 +160,12 @@ public readonly struct SkepLabels
 
     /// <summary>Whether the service is a scheduled job.</summary>
     public bool IsScheduled => this[Schedule] is not null;
+
+    /// <summary>The policy in <see cref="Canary"/>.</summary>
+    public CanaryPolicy? Canaries => this[Canary] is { } value ? CanaryPolicy.Parse(value) : null;
+
+    /// <summary>The policy in <see cref="Autoscale"/>.</summary>
+    public AutoscalePolicy? Autoscaling => this[Autoscale] is { } value ? AutoscalePolicy.Parse(value) : null;
 
     /// <summary>Whether the containers are privileged.</summary>
     public bool IsPrivileged => this[Privileged] is not null;
@@ -256,6 +271,19 @@ public readonly struct SkepLabels
     {
         SkepLabels mine = this;
         return (_recorded > 0 || other._recorded > 0) && Rows.Exists(label => label.ReplacesTasks && mine[label] != other[label]);
+    }
+
+    private static string? ErrorOf(string label, string value, Func<string, object> parse)
+    {
+        try
+        {
+            parse(value);
+            return null;
+        }
+        catch (NotationException e)
+        {
+            return $"label {label} is {UserText.Quote(UserText.Short(value))}: {e.Reason}";
+        }
     }
 
     private static string ParseSecurityOption(string entry) =>

@@ -24,6 +24,14 @@ public static class LongForm
         return read;
     }
 
+    /// <summary>The fields of a value by key, without surrounding spaces; none if it has the short form.</summary>
+    /// <exception cref="NotationException">A key is unknown or repeated.</exception>
+    public static Dictionary<string, string> Read(string value, params string[] keys) => (TryRead(value, keys) ?? [])
+        .GroupBy(static field => field.Key)
+        .ToDictionary(
+            static same => same.Key,
+            same => same.Count() == 1 ? same.First().Value.Trim() : throw new NotationException(value, $"{same.Key} is given twice"));
+
     /// <summary>Formats fields, omitting those without a value.</summary>
     public static string Format(IEnumerable<(string Key, string? Value)> fields) =>
         CsvLine.Join(fields.Where(f => !string.IsNullOrEmpty(f.Value)).Select(f => $"{f.Key}={f.Value}"));

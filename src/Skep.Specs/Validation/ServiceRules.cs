@@ -44,6 +44,7 @@ public static class ServiceRules
         EngineApiRules.Check(spec, errors);
         HostOptionRules.Check(spec, errors);
         ScheduleRules.Check(spec, errors);
+        ReplicaRules.Check(spec, errors);
         CheckTemplates(spec, errors);
         TaskRules.Check(spec.Task ?? new(), errors.At("task"));
         CheckMode(spec, errors);

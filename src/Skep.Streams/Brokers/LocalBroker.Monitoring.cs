@@ -1,6 +1,8 @@
+using Docker.Swarmkit.V1;
 using Skep.Streams.Metadata;
 using Skep.Streams.Monitoring;
 using Skep.Streams.Replication;
+using Skep.Streams.Storage;
 using Skep.V1;
 
 namespace Skep.Streams.Brokers;
@@ -27,4 +29,19 @@ internal sealed partial class LocalBroker
             Offsets = { topic.Select(static r => r.HighWatermark) },
             Starts = { topic.Select(static r => r.Start) },
         });
+
+    // On another thread, because it reads from the disk.
+    void IManagersListener.OnReadLatest(ReadLatest request) => _ = Task.Run(() =>
+    {
+        try
+        {
+            LatestRecords latest = PartitionTail.Of(Find(new PartitionId(Wire.Id(request.Partition.Topic), request.Partition.Index)));
+            latest.Id = request.Id;
+            Managers.Send(new() { Latest = latest });
+        }
+        catch (Exception e)
+        {
+            NoteError("a read of the latest records", e);
+        }
+    });
 }

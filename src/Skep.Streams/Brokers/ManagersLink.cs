@@ -33,6 +33,8 @@ internal interface IManagersListener
 
     /// <summary>The coordinator has decided a transaction.</summary>
     void OnMarkers(WriteMarkers request);
+
+    void OnReadLatest(ReadLatest request);
 }
 
 /// <summary>
@@ -320,6 +322,9 @@ internal sealed partial class ManagersLink : IAsyncDisposable
             case ManagersMessage.MessageOneofCase.Markers:
                 ApplyMetadata();
                 _listener.OnMarkers(message.Markers);
+                break;
+            case ManagersMessage.MessageOneofCase.Latest:
+                _listener.OnReadLatest(message.Latest);
                 break;
             case ManagersMessage.MessageOneofCase.Stopped:
                 ApplyMetadata();

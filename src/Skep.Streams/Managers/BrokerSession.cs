@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Raft;
 using Skep.Streams.Metadata;
@@ -14,13 +15,13 @@ internal sealed class BrokerSession : IDisposable
     // Each partition of a broker that returns is a change of its own.
     private const int MaxWaiting = 65_536;
     private const int MaxRecords = 5_000;
-    private static readonly TimeSpan MarkerTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
     private static readonly WriteOptions MoreFollows = new(WriteFlags.BufferHint);
 
     private readonly StreamsService _managers;
     private readonly Channel<ManagersMessage> _out = Channel.CreateBounded<ManagersMessage>(MaxWaiting);
     private readonly ConcurrentDictionary<PartitionId, bool> _proposing = [];
-    private readonly ConcurrentDictionary<long, TaskCompletionSource<MarkersWritten?>> _markers = [];
+    private readonly ConcurrentDictionary<long, TaskCompletionSource<BrokerMessage?>> _requests = [];
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _ending;
     private Action _unfollow = static () => { };
@@ -29,7 +30,7 @@ internal sealed class BrokerSession : IDisposable
     private long _epoch;
     private bool _isStopping;
     private volatile bool _hasStarted;
-    private long _lastMarkers;
+    private long _lastRequest;
     private long _sent;
     private long _seen;
     private TaskCompletionSource _hasSeen = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -126,13 +127,24 @@ internal sealed class BrokerSession : IDisposable
     /// <summary>Has the broker write markers, and returns the partitions that have committed theirs in time.</summary>
     public async Task<IReadOnlyList<PartitionKey>> WriteMarkersAsync(WriteMarkers request)
     {
-        request.Id = Interlocked.Increment(ref _lastMarkers);
-        var written = new TaskCompletionSource<MarkersWritten?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _markers[request.Id] = written;
-        Send(new ManagersMessage { Markers = request });
-        MarkersWritten? response = await written.OrNullAfterAsync(MarkerTimeout, _time);
-        _markers.TryRemove(request.Id, out _);
-        return response?.Partitions ?? [];
+        request.Id = Interlocked.Increment(ref _lastRequest);
+        return (await RequestAsync(request.Id, new() { Markers = request }))?.Markers?.Partitions ?? [];
+    }
+
+    /// <summary>Null if the broker does not respond in time. One of 0.2.0 never does.</summary>
+    public async Task<LatestRecords?> ReadLatestAsync(PartitionKey partition)
+    {
+        long id = Interlocked.Increment(ref _lastRequest);
+        return (await RequestAsync(id, new() { Latest = new() { Id = id, Partition = partition } }))?.Latest;
+    }
+
+    private async Task<BrokerMessage?> RequestAsync(long id, ManagersMessage request)
+    {
+        TaskCompletionSource<BrokerMessage?> responded = _requests[id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Send(request);
+        BrokerMessage? response = await responded.OrNullAfterAsync(RequestTimeout, _time);
+        _requests.TryRemove(id, out _);
+        return response;
     }
 
     public void Dispose()
@@ -232,8 +244,8 @@ internal sealed class BrokerSession : IDisposable
             case BrokerMessage.MessageOneofCase.Call:
                 _ = HandleAsync(message.Call);
                 break;
-            case BrokerMessage.MessageOneofCase.Markers:
-                _markers.GetValueOrDefault(message.Markers.Id)?.TrySetResult(message.Markers);
+            case BrokerMessage.MessageOneofCase.Markers or BrokerMessage.MessageOneofCase.Latest:
+                _requests.GetValueOrDefault(message.Markers?.Id ?? message.Latest.Id)?.TrySetResult(message);
                 break;
             case BrokerMessage.MessageOneofCase.Disk:
                 _managers.Measure(_broker, _epoch, message.Disk);

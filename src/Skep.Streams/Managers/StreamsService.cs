@@ -7,6 +7,7 @@ using Skep.Raft;
 using Skep.Streams.Access;
 using Skep.Streams.Groups;
 using Skep.Streams.Metadata;
+using Skep.Streams.Monitoring;
 using Skep.Streams.Transactions;
 using Skep.V1;
 
@@ -76,6 +77,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         _groupCalls = new GroupCalls(Groups, () => _machine.Current, guard);
         Transactions = new TransactionCoordinator(
             _groupTable, () => Metadata, TakeProducerIdAsync, broker => _latestSessions.GetValueOrDefault(broker), time, _logger);
+        Rates = new RecordRates(time);
         _transactionCalls = new TransactionCalls(Transactions, Groups, () => _machine.Current, guard);
         _access = new AccessCalls(() => _machine.Current, ProposeAndSpreadAsync, guard);
         Mover = new PartitionMover(
@@ -213,6 +215,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     internal void Measure(int broker, long epoch, BrokerDisk disk)
     {
         Reports.Put(broker, epoch, disk);
+        Rates.Note(broker, disk.HighWatermarks);
         Mover.Measure(broker, disk);
     }
 

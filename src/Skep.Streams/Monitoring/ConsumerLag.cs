@@ -1,3 +1,4 @@
+using Skep.Streams.Brokers;
 using Skep.Streams.Groups;
 using Skep.Streams.Metadata;
 using Skep.Streams.Storage;
@@ -31,8 +32,25 @@ internal static class ConsumerLag
         }
     }
 
-    // The leader's report counts. Without one, the highest watermark that any broker has reported does.
-    private static Dictionary<PartitionId, long> Ends(StreamsMetadata metadata, Func<int, IReadOnlyList<HighWatermarks>> reportOf)
+    /// <summary>
+    /// A group's lag in all topics; null without committed offsets, or while a high watermark is unknown. It is incomplete if one of these
+    /// topics has a partition with records and no committed offset.
+    /// </summary>
+    public static (long Records, bool IsComplete)? Total(StreamsMetadata metadata, StoredGroup? group, Dictionary<PartitionId, long> ends)
+    {
+        var offsets = group?.Offsets.Where(o => o.Value.Offset >= 0 && metadata.Find(o.Key.Topic) is not null).ToDictionary();
+        if (offsets is not { Count: > 0 } || !offsets.Keys.All(ends.ContainsKey))
+        {
+            return null;
+        }
+        bool isComplete = offsets.Keys.Select(static p => p.Topic).Distinct()
+            .SelectMany(topic => metadata.Find(topic)!.Partitions.Select((_, index) => new PartitionId(topic, index)))
+            .All(p => offsets.ContainsKey(p) || ends.GetValueOrDefault(p, -1) == 0);
+        return (offsets.Sum(o => Math.Max(0, ends[o.Key] - o.Value.Offset)), isComplete);
+    }
+
+    /// <summary>The high watermarks. The leader's report counts; without one, the highest that any broker has reported does.</summary>
+    public static Dictionary<PartitionId, long> Ends(StreamsMetadata metadata, Func<int, IReadOnlyList<HighWatermarks>> reportOf)
     {
         var ends = new Dictionary<PartitionId, long>();
         var ofLeaders = new HashSet<PartitionId>();

@@ -11,6 +11,12 @@ namespace Skep.Streams.Overview;
 /// <param name="sizeOf">The bytes of a partition on a broker.</param>
 internal sealed class TopicList(StreamsMetadata metadata, Func<PartitionId, int, long> sizeOf)
 {
+    /// <inheritdoc cref="Monitoring.RecordRates.Of"/>
+    public Func<PartitionId, int, double?> RateOf { get; init; } = static (_, _) => null;
+
+    /// <summary>The known high watermarks.</summary>
+    public Dictionary<PartitionId, long> Ends { get; init; } = [];
+
     public TopicRows Topics(Paging paging)
     {
         List<Topic> found = [.. metadata.Topics.Values.Where(t => paging.Matches(t.Name))];
@@ -39,7 +45,17 @@ internal sealed class TopicList(StreamsMetadata metadata, Func<PartitionId, int,
 
     private static PartitionHealth WorstOf(Topic topic) => Indexes(topic).Select(i => topic.HealthOf(i)).DefaultIfEmpty().Max();
 
-    private TopicRow Row(Topic topic) => new()
+    private TopicRow Row(Topic topic)
+    {
+        TopicRow row = RowWithoutRate(topic);
+        if (Indexes(topic).Aggregate((double?)0, (sum, i) => sum + RateOf(new(topic.Id, i), topic.Partitions[i].Leader)) is { } rate)
+        {
+            row.RecordsPerSecond = rate;
+        }
+        return row;
+    }
+
+    private TopicRow RowWithoutRate(Topic topic) => new()
     {
         Name = topic.Name,
         Health = WorstOf(topic),
@@ -54,7 +70,7 @@ internal sealed class TopicList(StreamsMetadata metadata, Func<PartitionId, int,
     private PartitionRow Row(Topic topic, int index)
     {
         PartitionState partition = topic.Partitions[index];
-        return new()
+        var row = new PartitionRow
         {
             Index = index,
             Health = topic.HealthOf(index),
@@ -65,6 +81,15 @@ internal sealed class TopicList(StreamsMetadata metadata, Func<PartitionId, int,
             MoveReason = partition.Reason,
             SizeBytes = SizeOf(topic, index),
         };
+        if (Ends.TryGetValue(new(topic.Id, index), out long end))
+        {
+            row.EndOffset = end;
+        }
+        if (RateOf(new(topic.Id, index), partition.Leader) is { } rate)
+        {
+            row.RecordsPerSecond = rate;
+        }
+        return row;
     }
 
     private long SizeOf(Topic topic, int index) =>

@@ -46,8 +46,7 @@ internal sealed class OpenIdLogin(OpenIdProvider provider, string url, UserGatew
         http.Response.Cookies.Delete(Cookie, _cookie);
         string code = (string?)query["code"]
             ?? throw Refusal.Denied($"the provider returned an error: {query["error"]} {query["error_description"]}");
-        string name = await provider.NameAsync(code, AttemptOf(secret), ct);
-        return "/#link=" + await gateway.MakeLinkAsync(new() { User = name }, ct);
+        return "/#link=" + await gateway.MakeLinkAsync(await provider.IdentifyAsync(code, AttemptOf(secret), ct), ct);
     });
 
     private LoginAttempt AttemptOf(string secret) => new(secret, $"{url}{Path}/done");

@@ -7,6 +7,15 @@ namespace Skep.WebConsole.OpenId;
 /// <param name="Claim">The claim whose value is the name of a user of the cluster.</param>
 public sealed record OpenIdOptions(string Issuer, string ClientId, string? ClientSecret, string Claim)
 {
+    /// <summary>Whether an address counts although the provider has not verified it.</summary>
+    public bool TrustsEmail { get; init; }
+
+    /// <summary>The claim that lists a user's groups.</summary>
+    public string GroupsClaim { get; init; } = "groups";
+
+    /// <summary>The roles of groups. With any, users are created at their first login.</summary>
+    public IReadOnlyList<GroupRole> Roles { get; init; } = [];
+
     /// <summary>Whether secrets may be sent to a URL: it has TLS, or is on this machine.</summary>
     public static bool IsSafe(string? url) => Uri.TryCreate(url, UriKind.Absolute, out Uri? uri)
         && (uri.Scheme == Uri.UriSchemeHttps || (uri.Scheme == Uri.UriSchemeHttp && uri.IsLoopback));

@@ -1,10 +1,13 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Docker.Swarmkit.V1;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using Skep.Access;
+using Skep.V1;
+using static Skep.WebConsole.OpenId.ProviderClaims;
 
 namespace Skep.WebConsole.OpenId;
 
@@ -25,12 +28,16 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
     };
 
     /// <summary>The URL at which a browser logs in.</summary>
-    public async Task<string> LoginUrlAsync(LoginAttempt attempt, CancellationToken ct) => QueryHelpers.AddQueryString(
-        Endpoint(await DiscoverAsync(ct), "authorization_endpoint").AbsoluteUri,
-        new Dictionary<string, string?>
+    public async Task<string> LoginUrlAsync(LoginAttempt attempt, CancellationToken ct)
+    {
+        JsonElement provider = await DiscoverAsync(ct);
+
+        // Okta and Dex send groups only for this scope, and providers without it reject it.
+        bool asksForGroups = options.Roles.Count > 0 && Texts(provider, "scopes_supported").Contains("groups");
+        return QueryHelpers.AddQueryString(Endpoint(provider, "authorization_endpoint").AbsoluteUri, new Dictionary<string, string?>
         {
             ["response_type"] = "code",
-            ["scope"] = "openid email profile",
+            ["scope"] = asksForGroups ? "openid email profile groups" : "openid email profile",
             ["client_id"] = options.ClientId,
             ["redirect_uri"] = attempt.RedirectUri,
             ["state"] = attempt.State,
@@ -38,32 +45,25 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
             ["code_challenge"] = attempt.Challenge,
             ["code_challenge_method"] = "S256",
         });
+    }
 
-    /// <summary>Exchanges the code that a browser brings back for the name of its user.</summary>
-    public async Task<string> NameAsync(string code, LoginAttempt attempt, CancellationToken ct)
+    /// <summary>Exchanges the code that a browser brings back for the identity of its user.</summary>
+    public async Task<MakeLinkRequest> IdentifyAsync(string code, LoginAttempt attempt, CancellationToken ct)
     {
         JsonElement provider = await DiscoverAsync(ct);
         JsonElement tokens = await RedeemAsync(provider, code, attempt, ct);
-        JsonElement claims = await ValidateAsync(provider, Text(tokens, "id_token") ?? "", attempt, ct);
-        if (Text(claims, options.Claim) is null && Text(tokens, "access_token") is { } access)
+        var claims = new ProviderClaims(options, await ValidateAsync(provider, Text(tokens, "id_token") ?? "", attempt, ct));
+        if (claims.NeedsInfo && Text(provider, "userinfo_endpoint") is not null && Text(tokens, "access_token") is { } access)
         {
             JsonElement info = await AskAsync(Endpoint(provider, "userinfo_endpoint"), ct, new("Bearer", access));
-            claims = Text(info, "sub") == Text(claims, "sub") ? info : throw Refusal.Denied("the userinfo subject does not match");
+            claims = Text(info, "sub") == Text(claims.Token, "sub")
+                ? claims with { Info = info }
+                : throw Refusal.Denied("the userinfo subject does not match");
         }
-        string name = Text(claims, options.Claim)
-            ?? throw Refusal.Denied($"the provider sent no claim '{options.Claim}': select another with --console-openid-claim");
-
-        // At many providers anybody can enter any address.
-        return options.Claim != "email" || string.Equals(Text(claims, "email_verified"), "true", StringComparison.OrdinalIgnoreCase)
-            ? name
-            : throw Refusal.Denied($"the provider has not verified the address {name}");
+        return claims.ToRequest();
     }
 
     public void Dispose() => _http.Dispose();
-
-    private static string? Text(JsonElement json, string name) =>
-        json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out JsonElement value)
-            && value.ToString() is { Length: > 0 } text ? text : null;
 
     private static Uri Endpoint(JsonElement provider, string name) => OpenIdOptions.IsSafe(Text(provider, name))
         ? new Uri(Text(provider, name)!)
@@ -88,7 +88,12 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
             ["code_verifier"] = attempt.Verifier,
         };
         AuthenticationHeaderValue? login = null;
-        if (options.ClientSecret is { } secret)
+        HashSet<string> methods = Texts(provider, "token_endpoint_auth_methods_supported");
+        if (options.ClientSecret is not null && methods.Contains("client_secret_post") && !methods.Contains("client_secret_basic"))
+        {
+            (fields["client_id"], fields["client_secret"]) = (options.ClientId, options.ClientSecret);
+        }
+        else if (options.ClientSecret is { } secret)
         {
             string pair = $"{Uri.EscapeDataString(options.ClientId)}:{Uri.EscapeDataString(secret)}";
             login = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(pair)));
@@ -107,13 +112,16 @@ internal sealed class OpenIdProvider(OpenIdOptions options, TimeProvider time) :
         TokenValidationResult result = await new JsonWebTokenHandler().ValidateTokenAsync(token, new TokenValidationParameters
         {
             ValidIssuer = Text(provider, "issuer"),
+            IncludeTokenOnFailedValidation = true,
             ValidAudience = options.ClientId,
             IssuerSigningKeys = new JsonWebKeySet(keys.GetRawText()).GetSigningKeys(),
             LifetimeValidator = (_, expires, _, _) => expires > time.GetUtcNow().UtcDateTime - ClockSkew,
         });
         if (!result.IsValid)
         {
-            throw Refusal.Denied($"the provider's ID token is not valid: {result.Exception?.Message}");
+            throw Refusal.Denied(result.TokenOnFailedValidation is JsonWebToken { Alg: ['H', 'S', ..] }
+                ? "the provider signs ID tokens with the client secret (HS256): give this application an RSA or EC signing key there"
+                : $"the provider's ID token is not valid: {result.Exception?.Message}");
         }
         var claims = JsonElement.Parse(Base64UrlEncoder.Decode(((JsonWebToken)result.SecurityToken).EncodedPayload));
         return Text(claims, "nonce") == attempt.Nonce && (Text(claims, "azp") ?? options.ClientId) == options.ClientId

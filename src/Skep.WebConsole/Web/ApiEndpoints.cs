@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.WebSockets;
+using Docker.Swarmkit.V1;
 using Google.Protobuf;
+using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Skep.Access;
 using Skep.Access.Accounts;
@@ -70,6 +72,28 @@ internal sealed class ApiEndpoints(ConsoleManager manager, UserGateway gateway, 
             HttpJson.SendAsync(http, json => json.WriteMessage("message", message), ending);
     }
 
+    /// <summary>Serves a call of <c>swarmctl --socket https://…</c>.</summary>
+    /// <param name="service">With its package.</param>
+    public async Task CallGrpcAsync(HttpContext http, string service, string name, CancellationToken ct)
+    {
+        var call = new GrpcWebCall(http);
+        try
+        {
+            ApiMethod method = CallCatalogue.Find($"/{service}/{name}") is { IsLogIn: false } known
+                ? known
+                : throw Refusal.Of(StatusCode.Unimplemented, "this manager does not serve the method: upgrade it");
+            var credentials = new Credentials(TokenOf(http), ClientOf(http));
+            using IDisposable place = await gateway.EnterAsync(credentials, ct);
+            anonymous.Trust(http);
+            await call.RunAsync(gateway, method, credentials, ct);
+            await call.EndAsync(Status.DefaultSuccess, ct);
+        }
+        catch (RpcException e)
+        {
+            await call.EndAsync(e.Status, ct);
+        }
+    }
+
     public async Task ServeSocketAsync(HttpContext http, CancellationToken ct)
     {
         if (!http.WebSockets.IsWebSocketRequest)
@@ -84,6 +108,7 @@ internal sealed class ApiEndpoints(ConsoleManager manager, UserGateway gateway, 
         ConsoleHello Hello() => new()
         {
             Manager = manager.Name,
+            ClusterName = manager.ClusterName,
             Version = SkepMark.Version,
             OtherConsoles = { IsTunnelled(http) ? [] : manager.OtherConsoles() },
         };

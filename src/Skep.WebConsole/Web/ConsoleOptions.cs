@@ -24,6 +24,9 @@ public sealed record ConsoleOptions
     /// <summary>The TLS options for the name that a client requests (SNI); null for those of <see cref="Tls"/>.</summary>
     public Func<string, SslServerAuthenticationOptions?> TlsForName { get; init; } = static _ => null;
 
+    /// <summary>The reverse proxies whose <c>X-Forwarded-For</c> header names the client.</summary>
+    public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
+
     /// <summary>The provider for logins by OpenID Connect; null if there is none.</summary>
     public OpenId.OpenIdOptions? OpenId { get; init; }
 }

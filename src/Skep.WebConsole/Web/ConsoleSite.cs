@@ -18,6 +18,15 @@ internal sealed class ConsoleSite(ConsoleManager manager, RequestGuard guard, Ap
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
         try
         {
+            // A load balancer's probe may have any Host header.
+            if (http.Request is { Method: "GET" or "HEAD", Path.Value: "/healthz" })
+            {
+                http.Response.Headers.CacheControl = "no-store";
+                await (manager.HasLeader()
+                    ? HttpJson.SendAsync(http, static json => json.WriteString("status", "ok"), ending.Token)
+                    : HttpJson.SendAsync(http, new Status(StatusCode.Unavailable, "this manager has no leader")));
+                return;
+            }
             guard.Check(http);
             await RouteAsync(http, ending.Token);
         }
@@ -39,8 +48,10 @@ internal sealed class ConsoleSite(ConsoleManager manager, RequestGuard guard, Ap
             ("GET", ["assets", var name and not PageFiles.Index]) => PageFiles.SendAsync(http, name),
             ("GET", ["api", "v1", "about"]) => HttpJson.SendAsync(http, About(http)),
             ("GET", ["api", "v1", "methods"]) => ApiEndpoints.ListMethodsAsync(http),
+            ("GET", ["api", "v1", "openapi.json"]) => OpenApiDocument.SendAsync(http),
             ("GET", ["api", "v1", "socket"]) => api.ServeSocketAsync(http, ct),
             ("POST", ["api", "v1", var service, var method]) => api.CallAsync(http, CallCatalogue.Get($"{service}/{method}"), ct),
+            ("POST", [var service, var method]) when GrpcWebCall.IsFor(http) => api.CallGrpcAsync(http, service, method, ct),
             ("GET", ["login", "openid"]) when openId is not null => openId.BeginAsync(http, ct),
             ("GET", ["login", "openid", "done"]) when openId is not null => openId.FinishAsync(http, ct),
             _ => throw Refusal.Of(StatusCode.NotFound, "not found: expected GET / or POST /api/v1/SERVICE/METHOD"),

@@ -3,6 +3,7 @@ using System.Net.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,6 +42,11 @@ internal sealed class WebServer : IAsyncDisposable
         builder.WebHost.UseSockets(static sockets => sockets.MaxReadBufferSize = ReadAheadBytes);
         builder.Services.AddSingleton<IConnectionListenerFactory>(Tunnels);
         _app = builder.Build();
+        if (options is { TrustedProxies.Count: > 0 })
+        {
+            // The middleware would trust a tunnel, which has no address.
+            _app.UseWhen(static http => !ApiEndpoints.IsTunnelled(http), app => app.UseForwardedHeaders(Forwarding(options)));
+        }
         _app.UseWebSockets();
         CancellationToken stopping = _app.Lifetime.ApplicationStopping;
         _app.Run(http => site.RespondAsync(http, stopping));
@@ -56,6 +62,15 @@ internal sealed class WebServer : IAsyncDisposable
         await _app.StopAsync(timeout.Token);
         await _app.DisposeAsync();
         _provider?.Dispose();
+    }
+
+    private static ForwardedHeadersOptions Forwarding(ConsoleOptions options)
+    {
+        var forwarding = new ForwardedHeadersOptions { ForwardedHeaders = ForwardedHeaders.XForwardedFor, ForwardLimit = null };
+        forwarding.KnownProxies.Clear();
+        forwarding.KnownIPNetworks.Clear();
+        options.TrustedProxies.ToList().ForEach(forwarding.KnownIPNetworks.Add);
+        return forwarding;
     }
 
     private static SslServerAuthenticationOptions ForBrowsers(Func<IPAddress, SslServerAuthenticationOptions> tls, IPAddress local)

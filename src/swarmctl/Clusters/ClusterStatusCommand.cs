@@ -15,6 +15,7 @@ internal static class ClusterStatusCommand
         status.Streams = await StreamsSection.ReadAsync(s, ct);
         status.Workload = status.HasQuorum ? await WorkloadSection.ReadAsync(s, ct) : null;
         status.FullDisks = await DisksSection.ReadAsync(s, status, ct);
+        status.NodeLoss = await NodeLossSection.ReadAsync(s, status, ct);
         if (s.Json)
         {
             s.WriteJson(status);
@@ -54,6 +55,8 @@ internal static class ClusterStatusCommand
             CertificatesSection.Write(s.Output, workload);
             NetworksSection.Write(s.Output, workload);
             RoutesSection.Write(s.Output, workload);
+            ProblemsSection.Write(s.Output, "Alerts", workload.AlertProblems);
+            NodeLossSection.Write(s.Output, status.NodeLoss);
         }
         DisksSection.Write(s.Output, status.FullDisks);
         if (status.Silence is { } silence)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Grpc.Core;
 using Swarmctl.Output;
@@ -105,6 +106,36 @@ internal static class CommandFactory
                 session.Fail(e.Status.Detail);
             }
         }
+    }
+
+    /// <summary>Awaits a call that Docker's managers and those of 0.2.0 lack.</summary>
+    public static async Task<T> OrUnsupportedAsync<T>(this AsyncUnaryCall<T> call)
+    {
+        try
+        {
+            return await call;
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
+        {
+            throw new UserException("this command needs Skep 0.3 or later on the managers: upgrade them (swarmctl cluster upgrade)");
+        }
+    }
+
+    /// <summary>Writes messages as a table, or as one JSON array.</summary>
+    public static void WriteList<T>(this Session session, IEnumerable<T> items, string[] header, Func<T, string[]> cells)
+        where T : class, IMessage
+    {
+        if (session.Json)
+        {
+            session.WriteJson(items);
+            return;
+        }
+        TabText table = TabText.ForList().Header(header);
+        foreach (T item in items)
+        {
+            table.Line(string.Join('\t', cells(item).Select(OneLine.Of)));
+        }
+        session.Output.Write(table);
     }
 
     /// <summary>Whether the user gave the flag.</summary>

@@ -21,7 +21,7 @@ internal sealed class ControlConnection : IDisposable
     public ControlConnection(string socket, Action<string> stale)
     {
         Socket = socket;
-        var http = new SocketsHttpHandler
+        HttpMessageHandler http = ConsoleHandler.IsFor(socket) ? new ConsoleHandler(socket) : new SocketsHttpHandler
         {
             ConnectCallback = (_, ct) => OpenAsync(socket, Retries, ct),
             UseProxy = false,
@@ -46,7 +46,7 @@ internal sealed class ControlConnection : IDisposable
 
     /// <summary>The error message if the socket could not be reached; null if it was reached.</summary>
     public static string? Unreachable(RpcException e, string socket) => WhyUnreachable(e, socket) is not { } why ? null
-        : SshConnection.IsFor(socket) ? $"cannot connect to {socket}: {why}"
+        : SshConnection.IsFor(socket) || ConsoleHandler.IsFor(socket) ? $"cannot connect to {socket}: {why}"
         : $"cannot connect to {socket}: {why}. Is swarmd running, and does --socket or SWARM_SOCKET point to its control socket?";
 
     /// <summary>Why the socket could not be reached; null if it was reached.</summary>
@@ -81,6 +81,10 @@ internal sealed class ControlConnection : IDisposable
     /// </summary>
     public static async Task<string?> NodeIdAsync(string path, CancellationToken ct)
     {
+        if (ConsoleHandler.IsFor(path))
+        {
+            return null;
+        }
         try
         {
             Stream stream = await ConnectAsync(path, isQuiet: false, ct);

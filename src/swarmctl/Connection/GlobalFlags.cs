@@ -8,8 +8,8 @@ internal static class GlobalFlags
     public static readonly Option<string> Socket = new("--socket", "-s")
     {
         Description =
-            "Socket to connect to the Swarm manager, or ssh://user@host for a manager on another machine (default "
-            + "\"/var/run/swarmd.sock\", or $SWARM_SOCKET)",
+            "Socket to connect to the Swarm manager, ssh://user@host for a manager on another machine, or a console's https:// URL with "
+            + "$SWARM_TOKEN (default \"/var/run/swarmd.sock\", or $SWARM_SOCKET)",
         DefaultValueFactory = _ => Environment.GetEnvironmentVariable("SWARM_SOCKET") is { Length: > 0 } socket
             ? socket
             : "/var/run/swarmd.sock",

@@ -78,9 +78,9 @@ internal static class Lookup
         {
             return await byId();
         }
-        catch (RpcException e) when (e.StatusCode is StatusCode.NotFound or StatusCode.InvalidArgument)
+        catch (RpcException e) when (e.StatusCode is StatusCode.NotFound or StatusCode.InvalidArgument or StatusCode.PermissionDenied)
         {
-            // Not an ID, so it may be a name or an ID prefix.
+            // Not an ID, so it may be a name or an ID prefix. A user whose roles are bound to labels is denied unknown IDs.
         }
         TList found = await byName();
         found = found.Count == 0 ? await byPrefix() : found;

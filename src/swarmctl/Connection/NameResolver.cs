@@ -33,8 +33,20 @@ internal sealed class NameResolver(Control.ControlClient control, bool keepIds)
     });
 
     /// <summary>All nodes, as they were at the first call.</summary>
-    public async Task<IReadOnlyList<Node>> AllNodesAsync(CancellationToken ct) =>
-        _nodes ??= (await control.ListNodesAsync(new ListNodesRequest(), cancellationToken: ct)).Nodes;
+    public async Task<IReadOnlyList<Node>> AllNodesAsync(CancellationToken ct) => _nodes ??= await CurrentNodesAsync(ct);
+
+    /// <summary>All nodes; none for a user whose roles are bound to labels.</summary>
+    public async Task<IReadOnlyList<Node>> CurrentNodesAsync(CancellationToken ct)
+    {
+        try
+        {
+            return (await control.ListNodesAsync(new ListNodesRequest(), cancellationToken: ct)).Nodes;
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.PermissionDenied)
+        {
+            return [];
+        }
+    }
 
     /// <summary>Fetches all nodes in one call, for lists that need many of them.</summary>
     public async Task LearnNodesAsync(CancellationToken ct)

@@ -9,6 +9,7 @@ using Swarmctl.Output;
 using Swarmctl.Services;
 using Swarmctl.Tasks;
 using Swarmctl.Volumes;
+using Swarmctl.Why;
 
 namespace Swarmctl.Nodes;
 
@@ -24,14 +25,21 @@ internal static class DrainCommand
         Description = "First move the node's volumes to other nodes; waits for the moves unless --detach is given",
     };
 
+    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Show where the tasks would fit, and change nothing" };
+
     public static Command Make() =>
-        CommandFactory.Make("drain", "Drain a node", RunAsync, Words, Deadline, MoveVolumes, Detach, FollowFlags.Timeout);
+        CommandFactory.Make("drain", "Drain a node", RunAsync, Words, Deadline, MoveVolumes, DryRun, Detach, FollowFlags.Timeout);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
         TimeSpan? wait = FollowFlags.Read(s, Detach);
         var request = new DrainNodeRequest { Deadline = s.Has(Deadline) ? CommonFlags.Duration(s, Deadline) : null };
         Node node = await s.NodeAsync(s.One(Words, "node ID missing"), ct);
+        if (s.Flags.GetValue(DryRun))
+        {
+            await PreviewAsync(s, node.Id, ct);
+            return;
+        }
         request.NodeId = node.Id;
         bool isDrained = node.Spec.Availability == NodeSpec.Types.Availability.Drain;
         if (s.Flags.GetValue(MoveVolumes))
@@ -63,6 +71,21 @@ internal static class DrainCommand
         {
             IEnumerable<MovedTask> moves = await MovesAsync(s, node.Id, drain, ct);
             await new MoveProgress(s, moves).FollowAsync(timeout, $"{OneLine.Of(name)} is drained", ct);
+        }
+    }
+
+    private static async Task PreviewAsync(Session s, string nodeId, CancellationToken ct)
+    {
+        if (s.Flags.GetValue(MoveVolumes))
+        {
+            throw new UserException("--dry-run cannot be combined with --move-volumes");
+        }
+        NodeLoss loss =
+            (await WhyCommands.Client(s).NodeLossAsync(new() { NodeId = nodeId }, cancellationToken: ct).OrUnsupportedAsync()).Nodes[0];
+        s.WriteList(loss.Tasks, ["Task", "Outcome", "Node or Reason"], static t => [t.Name, WireNames.Of(t.Outcome), t.Detail]);
+        if (loss.StrandedTasks > 0)
+        {
+            s.Fail($"{UserText.Count(loss.StrandedTasks, "task")} would be left without a node, and {loss.MovedTasks} would move");
         }
     }
 

@@ -31,7 +31,7 @@ internal static class HistoryCommand
             table.Line($"{HumanTime.Ago(row.LastAt ?? row.At, s.Now)}\t{OneLine.Of(row.Summary)}");
             foreach (FieldChange change in row.Changes)
             {
-                table.Line($"\t  {OneLine.Of(change.Field)}: {Value(change.From)} -> {Value(change.To)}");
+                table.Line($"\t  {ChangeText.Of(change)}");
             }
         }
         s.Output.Write(table);
@@ -54,6 +54,4 @@ internal static class HistoryCommand
             throw new UserException("the leader keeps no history: it runs Docker or an earlier release of Skep; try swarmctl service ps");
         }
     }
-
-    private static string Value(string text) => text.Length == 0 ? "(none)" : OneLine.Of(text);
 }

@@ -118,6 +118,10 @@ internal static class PlannedChange
         {
             ScheduleRules.CheckManagers(spec, await s.Names.AllNodesAsync(ct), errors);
         }
+        if (ReplicaRules.LabelsOf(spec).Any() && await s.Names.AllNodesAsync(ct) is var nodes)
+        {
+            ReplicaRules.CheckManagers(spec, () => nodes, errors);
+        }
         SpecPlan plan = ServicePlans.Describe(
             stored?.Spec, spec, errors, ServiceWarnings.DependOnNodes(stored?.Spec, spec) ? await s.Names.AllNodesAsync(ct) : []);
         var request = new WillFitRequest { Spec = spec, ServiceId = stored?.Id ?? "" };

@@ -72,7 +72,7 @@ internal static class RebalanceCommand
 
     private static async Task WriteTableAsync(Session s, RebalanceServiceResponse plan, CancellationToken ct)
     {
-        var names = (await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes
+        var names = (await s.Names.CurrentNodesAsync(ct))
             .ToDictionary(static n => n.Id, static n => OneLine.Of(ObjectNames.Of(n)));
         TabText table = TabText.ForList().Header("Task", "From", "To");
         foreach (PlannedMove move in plan.Moves)

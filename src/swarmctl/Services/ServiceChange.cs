@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Swarmctl.Connection;
 
 namespace Swarmctl.Services;
@@ -20,6 +21,7 @@ internal static class ServiceChange
             {
                 wanted = service.Spec.Clone();
                 await change(wanted);
+                RefuseIgnoredScaling(service.Spec, wanted);
                 EngineApiMounts.Restrict(wanted);
                 return wanted.Equals(service.Spec) ? service : await PlannedChange.CommitAsync(
                     s, service, wanted, () => SendAsync(s, service, wanted, UpdateServiceRequest.Types.Rollback.None, ct), ct);
@@ -33,6 +35,18 @@ internal static class ServiceChange
         service => service.Meta?.Version,
         service => SendAsync(s, service, service.Spec, UpdateServiceRequest.Types.Rollback.Previous, ct),
         isMade: static _ => false);
+
+    // The manager would keep the number, because it cannot tell this from the deployment of a file.
+    private static void RefuseIgnoredScaling(ServiceSpec stored, ServiceSpec wanted)
+    {
+        if (wanted.Replicated is { Replicas: var replicas } && replicas != stored.Replicated?.Replicas
+            && SkepLabels.Requested(wanted).Autoscaling is { } policy && policy.Keep(replicas, stored.Replicated?.Replicas) != replicas)
+        {
+            throw new UserException(
+                $"{stored.Annotations.Name} is autoscaled from {policy.Min} to {policy.Max} replicas: change these with --autoscale, "
+                + "or end it with --autoscale off");
+        }
+    }
 
     private static async Task<Service> SendAsync(
         Session s, Service service, ServiceSpec spec, UpdateServiceRequest.Types.Rollback rollback, CancellationToken ct)

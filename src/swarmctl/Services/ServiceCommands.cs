@@ -24,11 +24,12 @@ internal static class ServiceCommands
         CommandFactory.Make("inspect", "Inspect a service", InspectAsync, Words, AllTasks),
         ServiceLogs.Command(),
         CommandFactory.Make("ls", "List services", ListAsync, ServiceList.Filter, ServiceList.Quiet),
+        RolloutCommands.Promote(),
         CommandFactory.Make("ps", "List the tasks of services", ListTasksAsync, Words, TaskHistory.Filter, TaskHistory.Quiet),
         RebalanceCommand.Make(),
         RemoveCommand.Make("Remove a service", Words, "service ID missing", RemoveAsync),
-        CommandFactory.Make(
-            "rollback", "Restore the spec that a service had before its last update", RollBackAsync, [Words, .. FollowFlags.All]),
+        RolloutCommands.Revisions(),
+        RolloutCommands.RollBack(),
         RunCommand.Make(),
         ScaleCommand.Make(),
         CommandFactory.Make("update", "Update a service", UpdateAsync, [Words, .. ServiceOptions.ForUpdate]),
@@ -113,14 +114,6 @@ internal static class ServiceCommands
         }
         s.Output.WriteLine(updated.Id);
         await ServiceProgress.FollowAsync(s, [updated], wait, ct);
-    }
-
-    private static async Task RollBackAsync(Session s, CancellationToken ct)
-    {
-        TimeSpan? wait = FollowFlags.Read(s);
-        Service service = await ServiceChange.RollBackAsync(s, s.One(Words, "service ID missing"), ct);
-        s.Output.WriteLine(service.Id);
-        await ServiceProgress.FollowAsync(s, [service], wait, ct);
     }
 
     private static Task ListAsync(Session s, CancellationToken ct) => ServiceList.WriteAsync(

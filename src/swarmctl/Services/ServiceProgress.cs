@@ -110,7 +110,7 @@ internal static class ServiceProgress
             new() { Filters = new() { ServiceIds = { id }, UpToDate = true } }, cancellationToken: ct)).Tasks;
         if (service.Spec.IsGlobal() || s.Now - one.Nodes.ReadAt >= NodesInterval)
         {
-            one.Nodes = ((await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes, s.Now);
+            one.Nodes = (await s.Names.CurrentNodesAsync(ct), s.Now);
         }
         return new(service, tasks, upToDate.Select(t => t.Id).ToHashSet(), one.Nodes.All);
     }
@@ -144,7 +144,8 @@ internal static class ServiceProgress
         {
             ServiceExplanation why = (await WhyCommands.Client(s)
                 .WhyServiceAsync(new() { Service = id, WithOutput = true }, cancellationToken: both.Token)).Service;
-            if (why.Reasons.FirstOrDefault(r => r.Kind is not (Reason.Types.Kind.Updating or Reason.Types.Kind.RollingBack)) is { } reason)
+            if (why.Reasons.FirstOrDefault(r => r.Kind is not (Reason.Types.Kind.Updating or Reason.Types.Kind.RollingBack
+                or Reason.Types.Kind.Canary)) is { } reason)
             {
                 detail = reason.Summary + (reason.Output is [.., var last] ? $"; its last output: {last}" : "")
                     + (reason.Mend.Length > 0 ? $" → {reason.Mend}" : "");

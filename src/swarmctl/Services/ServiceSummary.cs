@@ -29,6 +29,8 @@ internal static class ServiceSummary
         text.LineIf("Replicas", count)
             .LineIf("Schedule", OneLine.Of(labels[SkepLabels.Schedule] ?? ""))
             .LineIf("Time Zone", labels[SkepLabels.TimeZone])
+            .LineIf("Autoscale", OneLine.Of(labels[SkepLabels.Autoscale] ?? ""))
+            .LineIf("Canaries", OneLine.Of(labels[SkepLabels.Canary] ?? ""))
             .LineIf("Routes", OneLine.Of(string.Join(", ", labels.Routes)))
             .LineIf("Route Certificate", labels[SkepLabels.RouteCertificate]);
         if (service.UpdateStatus is { } update)

@@ -23,6 +23,7 @@ internal static class StackCommands
             "config", "Print the compose files, merged and with variables replaced; builds nothing, and needs no cluster", ConfigAsync,
             [ComposeFlags.Name, .. ComposeFlags.All]),
         DeployCommand.Deploy(),
+        StackHistoryCommand.Make(),
         ServiceLogs.Command("Obtain log output from the services of a stack", StackAndServices, SelectLogsAsync, ComposeFlags.ForName),
         CommandFactory.Make("ls", "List stacks", ListAsync, Quiet).Alias("list"),
         DeployCommand.Plan(),

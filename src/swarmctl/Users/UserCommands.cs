@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.V1;
 using Swarmctl.Connection;
@@ -26,6 +27,7 @@ internal static class UserCommands
         "user", "Manage users of the console and of streams",
         CommandFactory.Make("add", "Add a user", (s, ct) => PutAsync(s, isNew: true, ct), Name, From, For),
         CommandFactory.Make("ls", "List users with their roles in the console", ListAsync),
+        CommandFactory.Make("openid", "Let the next OpenID Connect login with this name claim or create the user", AllowAsync, Name),
         CommandFactory.Make("password", "Change a user's password", (s, ct) => PutAsync(s, isNew: false, ct), Name, From, For),
         RoleCommand.Make(),
         RemoveCommand.Make(
@@ -50,6 +52,13 @@ internal static class UserCommands
             return;
         }
         s.WriteJson(new PutUserRequest { Name = name, Password = string.IsNullOrEmpty(given) ? password : "" });
+    }
+
+    private static async Task AllowAsync(Session s, CancellationToken ct)
+    {
+        Person user = await new People.PeopleClient(s.Connection.Invoker)
+            .AllowOpenIdAsync(new() { Name = s.One(Name, "expected the name of the user") }, cancellationToken: ct).OrUnsupportedAsync();
+        s.Output.WriteLine(s.Json ? JsonText.Of(user) : user.Name);
     }
 
     private static async Task ListAsync(Session s, CancellationToken ct)

@@ -45,6 +45,12 @@ internal static class WhyCommands
             : $"{service.Name} ({service.Mode}): {service.RunningTasks} of {service.WantedTasks} tasks "
             + $"running{lost}{(service.Converged && lost.Length == 0 ? "; converged" : "")}");
         WriteReasons(s, service.Reasons, "");
+        if (service is { Converged: false, Revision: { Number: > 1 } revision })
+        {
+            string author = revision.Author.Length > 0 ? $" by {OneLine.Of(revision.Author)}" : "";
+            s.Output.WriteLine($"  last change: revision {revision.Number}{author}, {HumanTime.Ago(revision.CreatedAt, s.Now)}");
+            s.Output.Write(string.Concat(revision.Changes.Select(static change => $"    {ChangeText.Of(change)}\n")));
+        }
         foreach (Reason note in service.Notes)
         {
             s.Output.WriteLine($"  note: {OneLine.Of(note.Summary)}");

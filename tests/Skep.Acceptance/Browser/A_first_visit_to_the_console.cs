@@ -83,6 +83,7 @@ public sealed class A_first_visit_to_the_console
         await Expect(why).ToContainTextAsync("memory");
         await tab.IsAccessibleAsync();
         await why.GetByRole(AriaRole.Button, new() { Name = "Scale" }).ClickAsync();
+        await tab.ConfirmAsync("Apply");
         await Expect(why).ToHaveCountAsync(0);
         Assert.Equal(2UL, (await c.ServiceAsync("counter")).Spec.Replicated.Replicas);
     }

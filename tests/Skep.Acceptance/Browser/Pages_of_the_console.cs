@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Docker.Swarmkit.V1;
 using Microsoft.Playwright;
 using Skep.Acceptance.Harness;
 using static Microsoft.Playwright.Assertions;
@@ -16,6 +17,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         ("Services", "/bin/sh"),
         ("shown", $"note={Markup}"),
         ("Logs", $@"\x1b[2J{Markup}"),
+        ("Revisions", "current"),
         ("Spec", Markup),
         ("Edit", "would fit"),
         ("Stacks", "tour"),
@@ -24,6 +26,12 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         ("Nodes", "Add a node"),
         ("node-1", "shown.1"),
         ("Managers", "leader"),
+        ("Pipelines", "There are no pipelines"),
+        ("Frameworks", "No framework"),
+        ("Shares", "All shares"),
+        ("Volumes", "Backup schedules"),
+        ("Alerts", "Nobody is notified"),
+        ("Tokens", "There are no tokens"),
         ("Secrets", "new-secret"),
         ("Configs", "new-config"),
         ("new-config", Markup),
@@ -37,7 +45,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         ("Coordination", "zookeeper"),
         ("Data plane", "Data plane"),
         ("Users", "this session"),
-        ("Audit log", "Control/CreateSecret"),
+        ("Audit log", "Create secret"),
         ("Account", "administrator of the cluster"),
         ("Cluster", "B used"),
     ];
@@ -83,7 +91,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         }
         await using ConsoleTab tab = await console.OpenAsync();
 
-        await Expect(tab.Card("Needs attention")).ToContainTextAsync("unstable: 3 crashes");
+        await Expect(tab.Card("Needs attention")).ToContainTextAsync("Crashed 3 times");
         await tab.FollowAsync("shaky");
         await Expect(tab.Card("Why it is crashing")).ToContainTextAsync($@"FATAL \x1b[2J{Markup}");
         await tab.IsAccessibleAsync();
@@ -150,6 +158,31 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
     }
 
     [Fact]
+    public async Task A_list_keeps_its_search_order_and_grouping_in_the_URL_and_removes_what_is_selected()
+    {
+        SkepCluster c = await console.GetAsync();
+        foreach (string name in (string[])["sorted-a", "sorted-b"])
+        {
+            await c.CreateAsync(name, "exec sleep 1000", "--replicas", "0", "--label", "com.docker.stack.namespace=sorting");
+        }
+        await using ConsoleTab tab = await console.OpenAsync();
+        await tab.FollowAsync("Services");
+        await tab.Field("Search in All services").FillAsync("sorted");
+        await tab.Field("Grouping").SelectOptionAsync("stack");
+        await tab.Button("Name").ClickAsync();
+        await tab.Button("Name").ClickAsync();
+
+        await tab.Page.ReloadAsync();
+        await Expect(tab.Card("All services").Locator("tbody :is(th, a)")).ToHaveTextAsync(["sorting", "sorted-b", "sorted-a"]);
+        await tab.Field("Select sorted-a").CheckAsync();
+        await tab.Field("Select sorted-b").CheckAsync();
+        await tab.IsAccessibleAsync();
+        await tab.Button("Remove 2").ClickAsync();
+        await tab.ConfirmAsync("Remove");
+        await tab.ShowsAsync("Nothing matches");
+    }
+
+    [Fact]
     public async Task A_file_goes_into_a_task_and_comes_back_the_same()
     {
         SkepCluster c = await console.GetAsync();
@@ -200,10 +233,10 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         await tab.LogInAsync("bob");
 
         await Expect(tab.Field("Pages").Locator("a")).ToHaveTextAsync(
-            ["Cluster", "Services", "Stacks", "Secrets", "Configs", "Networks", "Routes", "Account"]);
+            ["Cluster", "Alerts", "Services", "Stacks", "Pipelines", "Secrets", "Configs", "Networks", "Routes", "Tokens", "Account"]);
         await Expect(tab.Card("Your services").Locator("a")).ToHaveTextAsync(["cart"]);
         await tab.FollowAsync("cart");
-        await Expect(tab.Field("Service").Locator("a")).ToHaveTextAsync(["Overview", "Logs", "Spec"]);
+        await Expect(tab.Field("Service").Locator("a")).ToHaveTextAsync(["Overview", "Logs", "Revisions", "Spec"]);
         await tab.Button("Scale").ClickAsync();
         await tab.Field("Replicas").FillAsync("2");
         await tab.ShowsAsync("2 of 2 would fit");

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Specs.Labels;
 using Result = Skep.V1.JobRun.Types.State;
@@ -277,9 +278,11 @@ public sealed class A_scheduled_job
         }
 
         Assert.Equal((365UL, 10, 5), (_job.State.TotalRuns, _job.State.Runs.Count, _job.Tasks.Count));
-        Manager.Remove(_job.Service.Id);
+        string id = _job.Service.Id;
+        Manager.Remove(id);
         Manager.Run(1);
         Assert.Empty(_job.Tasks);
+        Manager.Write(tx => ServiceRevisions.Remove(tx, id));
         Assert.Empty(Manager.Store.CaptureLists().List<Resource>());
     }
 }

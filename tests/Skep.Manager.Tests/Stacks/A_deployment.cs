@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Stacks;
 using Skep.Manager.Tests.Orchestration;
 using Skep.V1;
@@ -391,7 +392,7 @@ public sealed class A_deployment
     }
 
     [Fact]
-    public void Numbers_changed_secrets_and_configs_and_keeps_those_of_the_previous_spec()
+    public void Numbers_changed_secrets_and_configs_and_keeps_those_of_kept_revisions()
     {
         static StackSpec Stack(string data) => Shop.Of(Shop.Service("web")).WithSecret(data).WithConfig(data);
         _cluster.Succeed(Stack("one"));
@@ -403,14 +404,15 @@ public sealed class A_deployment
         Assert.Equal(("shop_key.2", "key"), (mounted.SecretName, mounted.File.Name));
         Assert.Equal(["shop_key", "shop_key.2"], _cluster.Names<Secret>());
 
-        _cluster.Succeed(Stack("three"));
-        Assert.Equal(["shop_key.2", "shop_key.3"], _cluster.Names<Secret>());
-        Assert.Equal(["shop_conf.2", "shop_conf.3"], _cluster.Names<Config>());
+        int[] kept = [.. Enumerable.Range(2, ServiceRevisions.MaxKept)];
+        Array.ForEach(kept[1..], number => _cluster.Succeed(Stack($"{number}")));
+        Assert.Equivalent(kept.Select(static n => $"shop_key.{n}"), _cluster.Names<Secret>(), strict: true);
+        Assert.Equivalent(kept.Select(static n => $"shop_conf.{n}"), _cluster.Names<Config>(), strict: true);
         Assert.Equal(["Update web"], _cluster.Plan(Stack("two")).Actions());
     }
 
     [Fact]
-    public void Numbers_the_certificate_of_routes_and_keeps_the_previous_one_without_replacing_tasks()
+    public void Numbers_the_certificate_of_routes_and_keeps_those_of_revisions_without_replacing_tasks()
     {
         string Deploy(string data)
         {
@@ -426,7 +428,7 @@ public sealed class A_deployment
 
         Assert.Equal(["shop_key.2", "shop_key.3"], [Deploy("two"), Deploy("three")]);
 
-        Assert.Equal(["shop_key.2", "shop_key.3"], _cluster.Names<Secret>());
+        Assert.Equal(["shop_key", "shop_key.2", "shop_key.3"], _cluster.Names<Secret>());
         Assert.Equal(tasks, _cluster.TaskIds("web"));
     }
 
@@ -439,7 +441,10 @@ public sealed class A_deployment
         _cluster.Start(Shop.Of(Shop.Service("web")).WithSecret("two"));
         Manager.Run(1);
         _cluster.Start(Shop.Of(Shop.Service("web")).WithSecret("three"));
-        Manager.Run(10);
+        Manager.Run(1);
+        string id = _cluster.Service("web")!.Id;
+        Manager.Write(tx => ServiceRevisions.Remove(tx, id));
+        Manager.Run(9);
 
         Assert.Contains("shop_key", _cluster.Names<Secret>());
         Manager.Run(15);

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Stacks;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Specs;
@@ -90,7 +91,7 @@ public sealed class DeploymentSimulationTests
             Assert.Empty(_cluster.Plan(last, prune: true).Actions());
             Assert.Equal(["skep.deployment.v1"], _cluster.Records());
             Assert.Equal(
-                _objects.Values.OfType<Service>().SelectMany(static s => FilesOf(s.Spec).Concat(FilesOf(s.PreviousSpec))).ToHashSet(),
+                _cluster.Store.Read(static view => ServiceRevisions.AllSpecs(view).SelectMany(FilesOf).ToHashSet()),
                 _objects.Values.Where(static o => o is Secret or Config).Select(static o => o.Id).ToHashSet());
 
             _cluster.Remove();

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
+using Skep.Manager.Rollouts;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Sites.Claims;
 using Skep.Manager.Sites.Explanations;
@@ -73,6 +74,7 @@ internal sealed class StackCluster : IProposer, ILogger
         Manager.Start(new ClaimKeeper(Store));
         Manager.Start(Routes.Monitor);
         Manager.RecordFailures();
+        Manager.Start(new RevisionKeeper(Store, Why.Digest.Snapshot, Manager.Time));
     }
 
     public StackPlan Plan(StackSpec stack, bool prune = false) => Plan(new DeployStackRequest { Stack = stack, Prune = prune });
@@ -140,7 +142,7 @@ internal sealed class StackCluster : IProposer, ILogger
     public string[] Records() =>
     [
         .. Store.CaptureLists().List<Resource>().Select(static r => r.Kind).Where(
-            static k => k is not ("skep.failures.v1" or "skep.volume.v1")),
+            static k => k is not ("skep.failures.v1" or "skep.volume.v1" or "skep.stack-history.v1") && !k.Contains("revision")),
     ];
 
     ValueTask<ulong> IProposer.BeginAsync() => new(1);

@@ -9,6 +9,7 @@ using Skep.Access.Accounts;
 using Skep.Access.Admission;
 using Skep.Access.Auditing;
 using Skep.Access.Calls;
+using Skep.Api;
 using Skep.V1;
 
 namespace Skep.WebConsole.Tests.Accounts;

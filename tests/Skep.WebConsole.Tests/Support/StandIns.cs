@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Skep.Access;
+using Skep.Api;
 using Skep.V1;
 
 namespace Skep.WebConsole.Tests.Support;

@@ -63,6 +63,8 @@ public abstract class TestConsole : IAsyncLifetime
 
     protected bool HasLeader { get; set; } = true;
 
+    protected IPNetwork[] TrustedProxies { get; init; } = [];
+
     protected OpenIdOptions? OpenId { get; set; }
 
     public virtual async ValueTask InitializeAsync()
@@ -71,7 +73,7 @@ public abstract class TestConsole : IAsyncLifetime
         await StartManagerAsync(socket);
         Gateway = new UserGateway(Store, _ => Task.FromResult(HasLeader), socket, Time, NullLogger<UserGateway>.Instance);
         ControlSocket = ManagerConnection.Open(socket);
-        var manager = new ConsoleManager("manager-1", Gateway, static () => [OtherConsole]);
+        var manager = new ConsoleManager("manager-1", Gateway, static () => [OtherConsole]) { HasLeader = () => HasLeader };
 
         // A socket that is bound and does not listen keeps the port from others, and lets the server take it.
         using var reserved = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -79,7 +81,7 @@ public abstract class TestConsole : IAsyncLifetime
         Address = (IPEndPoint)reserved.LocalEndPoint!;
         var options = new ConsoleOptions { Listen = Address, Url = $"http://{Address}", Hosts = ["manager-1"], OpenId = OpenId };
         Http.BaseAddress = new Uri(options.Url);
-        _server = new WebServer(manager, options, Time, NullLoggerFactory.Instance);
+        _server = new WebServer(manager, options with { TrustedProxies = TrustedProxies }, Time, NullLoggerFactory.Instance);
         await _server.StartAsync();
     }
 
@@ -122,7 +124,7 @@ public abstract class TestConsole : IAsyncLifetime
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
         builder.Services.AddRoutingCore().AddSingleton(Audit).AddSingleton(Users).AddSingleton(People).AddSingleton(Logins)
-            .AddSingleton(Tasks).AddSingleton(new CallInterceptor(Store, Audit, Time))
+            .AddSingleton(Tasks).AddSingleton(new TokensService(Store, Time)).AddSingleton(new CallInterceptor(Store, Audit, Time))
             .AddGrpc(static grpc => grpc.Interceptors.Add<CallInterceptor>());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(k => k.ListenUnixSocket(socket, static l => l.Protocols = HttpProtocols.Http2));
         _manager = builder.Build();
@@ -135,6 +137,7 @@ public abstract class TestConsole : IAsyncLifetime
         _manager.MapGrpcService<ClusterUsers>();
         _manager.MapGrpcService<PeopleService>();
         _manager.MapGrpcService<LoginsService>();
+        _manager.MapGrpcService<TokensService>();
         _manager.MapGrpcService<EchoTasks>();
         return _manager.StartAsync();
     }

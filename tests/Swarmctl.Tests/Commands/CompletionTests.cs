@@ -12,7 +12,7 @@ public sealed class CompletionTests
     [InlineData("swarmctl node in", "inspect")]
     [InlineData("swarmctl node ls --qui", "--quiet")]
     [InlineData("swarmctl node ls --fil", "--filter")]
-    [InlineData("swarmctl service p", "ps")]
+    [InlineData("swarmctl service pr", "promote")]
     [InlineData("swarmctl service sc", "scale")]
     [InlineData("swarmctl service roll", "rollback")]
     [InlineData("swarmctl service scale --time", "--timeout")]

@@ -2,14 +2,18 @@ import type { ClusterStatusResponse, ClusterTotals, ManagersStatus } from "@cont
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { useWatch } from "../api/watch";
+import { loadPages } from "../frame/loadPages";
 import { pathTo } from "../frame/route";
 import { Page } from "../parts/Layout";
 import { ErrorNote, Pending } from "../parts/State";
-import { useRights } from "../users/permissions";
 import { NewServiceButton, ServiceList } from "../services/ServicesPage";
 import { count, type Count, counted, numberOf } from "../text/format";
 import { ChangesAndUse } from "../usage/ChangesAndUse";
 import { Meter } from "../usage/Meter";
+import { useRights } from "../users/permissions";
+import { ClusterMap } from "./ClusterMap";
+import { FirstSteps } from "./FirstSteps";
+import { useOtherTroubles } from "./others";
 import { Troubles } from "./Troubles";
 
 const TROUBLED = { only_troubled: true, limit: 4 };
@@ -20,14 +24,19 @@ export function ClusterPage() {
   const nodes = useWatch("Lists/Nodes", seesCluster && TROUBLED);
   const managers = useWatch("Managers/Status", seesCluster && {});
   const status = useWatch("Why/ClusterStatus", seesCluster && { only_counts: true });
-  const needed = seesCluster ? [services, nodes, managers, status] : [services];
+  const others = useOtherTroubles(seesCluster);
+  const canStart = useRights().has("OPERATOR") && status.response && !status.response.services;
+  const needed = seesCluster ? [services, nodes, managers, status, ...others.watched] : [services];
   const isReady = needed.every(({ response, error }) => response ?? error);
   const error = needed.find((watched) => watched.error)?.error;
 
   // The history and the charts load after the first paint.
   const [isPainted, setPainted] = useState(false);
   useEffect(() => {
-    if (isReady) performance.mark("first-picture");
+    if (isReady) {
+      performance.mark("first-picture");
+      loadPages();
+    }
     setPainted(isReady);
   }, [isReady]);
 
@@ -36,7 +45,14 @@ export function ClusterPage() {
       {isReady ? (
         <div class="stack" data-ready="cluster">
           <ErrorNote error={error} />
-          <Troubles services={services.response} nodes={nodes.response} managers={managers.response} isComplete={!error} />
+          <Troubles
+            services={services.response}
+            nodes={nodes.response}
+            managers={managers.response}
+            others={others.troubles}
+            isComplete={!error}
+          />
+          {canStart && <FirstSteps />}
           {seesCluster ? (
             <Totals status={status.response} totals={nodes.response?.cluster} managers={managers.response} />
           ) : (
@@ -46,6 +62,7 @@ export function ClusterPage() {
       ) : (
         <Pending />
       )}
+      {isPainted && seesCluster && <ClusterMap />}
       {isPainted && <ChangesAndUse />}
     </Page>
   );
@@ -56,7 +73,7 @@ function Totals({ status, totals, managers }: { status?: ClusterStatusResponse; 
   if (!status || !totals || !managers) return null;
   const { members = [] } = managers;
   return (
-    <div class="card totals">
+    <div class="totals">
       <Total title="Services" part={status.services_converged} whole={status.services} state="converged">
         {count(status.tasks_running)} of {counted(status.tasks_wanted, "task")} running
         {numberOf(status.tasks_lost) > 0 && `, ${count(status.tasks_lost)} lost`}
@@ -65,7 +82,11 @@ function Totals({ status, totals, managers }: { status?: ClusterStatusResponse; 
         {count(status.nodes_drained)} drained, {count(status.nodes_paused)} paused
       </Total>
       <Total title="Managers" part={members.filter((member) => member.reachable).length} whole={members.length} state="reachable">
-        {managers.has_quorum ? `${managers.failures_survived ?? "none"} can fail` : "no quorum"}
+        {managers.has_quorum
+          ? managers.failures_survived
+            ? `tolerates ${counted(managers.failures_survived, "failure")}`
+            : "no redundancy"
+          : "no quorum"}
       </Total>
       <div>
         <b>CPU in use</b>
@@ -98,10 +119,7 @@ function Total({
         <b>{title}</b>
       </a>
       <div>
-        <span class="figure">{count(part)}</span>{" "}
-        <small>
-          of {count(whole)} {state}
-        </small>
+        <span class="figure">{count(part)}</span> <small>{numberOf(whole) > 0 && `of ${count(whole)} ${state}`} </small>
       </div>
       <small>{children}</small>
     </div>

@@ -5,15 +5,16 @@ import { hasTrouble, ManagersTrouble } from "../nodes/ManagersTrouble";
 import { NodeState, NodeTrouble } from "../nodes/NodeState";
 import { Card } from "../parts/Layout";
 import { State } from "../parts/State";
-import { Fixes } from "../services/Fixes";
-import { ServiceState, taskCount } from "../services/ServiceState";
-import { ReasonText } from "../services/Why";
+import { ServiceState, taskCount, toneOfService } from "../services/ServiceState";
+import { ServiceIncident } from "../services/Why";
 import { counted } from "../text/format";
+import { type OtherTrouble } from "./others";
 
 interface Props {
   services?: ServiceRows;
   nodes?: NodeRows;
   managers?: ManagersStatus;
+  others: OtherTrouble[];
   /** Whether all requests have a response. */
   isComplete: boolean;
 }
@@ -22,14 +23,14 @@ interface Props {
 const isFailure = ({ name, level }: CheckFinding) => level === "ERROR" || name === "network";
 
 /** What is wrong, why, and what to do. */
-export function Troubles({ services, nodes, managers, isComplete }: Props) {
+export function Troubles({ services, nodes, managers, others, isComplete }: Props) {
   const illNodes = nodes?.rows?.filter((node) => node.state !== "READY" || node.findings?.some(isFailure)) ?? [];
   const moreNodes = (nodes?.total ?? 0) - illNodes.length;
   const moreServices = (services?.total ?? 0) - (services?.rows?.length ?? 0);
   const nodesLink = moreNodes > 0 && (
     <a href={pathTo("nodes")}>{illNodes.length ? counted(moreNodes, "more node") : `${counted(moreNodes, "node")} with warnings`}</a>
   );
-  if (!services?.total && illNodes.length === 0 && !hasTrouble(managers)) {
+  if (!services?.total && illNodes.length === 0 && !hasTrouble(managers) && others.length === 0) {
     return isComplete ? (
       <p class="note good">
         <State tone="good">
@@ -42,6 +43,7 @@ export function Troubles({ services, nodes, managers, isComplete }: Props) {
   return (
     <Card
       title="Needs attention"
+      tone={illNodes.length || services?.rows?.some((service) => toneOfService(service) === "bad") ? "bad" : "warning"}
       actions={
         <>
           {moreServices > 0 && <a href={pathTo("services")}>{counted(moreServices, "more service")}</a>}
@@ -66,6 +68,14 @@ export function Troubles({ services, nodes, managers, isComplete }: Props) {
           <NodeTrouble node={node} />
         </div>
       ))}
+      {others.map(({ subject = "", page = "", summary }) => (
+        <div key={`${page} ${subject}`} class="trouble">
+          <div>
+            <a href={`#/${page}`}>{subject}</a>
+          </div>
+          <p>{summary}</p>
+        </div>
+      ))}
       {services?.rows?.map((service) => (
         <ServiceTrouble key={service.id} service={service} />
       ))}
@@ -81,10 +91,7 @@ function ServiceTrouble({ service }: { service: ServiceRow }) {
         <ServiceState service={service} />
         <small>Tasks: {taskCount(service)}</small>
       </div>
-      <div class="stack">
-        {service.reason && <ReasonText reason={service.reason} />}
-        <Fixes service={service} isBrief />
-      </div>
+      <ServiceIncident service={service} isBrief />
     </div>
   );
 }

@@ -1,7 +1,7 @@
 import type { ServiceSpec } from "@contracts";
-import { useEffect, useMemo, useRef } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { decodeFile } from "../api/bytes";
-import { useCell } from "../api/cell";
+import { Cell, useCell } from "../api/cell";
 import { call } from "../api/client";
 import { pathTo } from "../frame/route";
 import { useAction } from "../parts/action";
@@ -9,6 +9,7 @@ import { CopyButton } from "../parts/Command";
 import { FileButton, readFile, saveFile } from "../parts/Files";
 import { Card } from "../parts/Layout";
 import { ErrorNote, Pending, State } from "../parts/State";
+import { newDrafts } from "./drafts";
 import { Editing, type EditorState, MAX_SPEC_BYTES } from "./editing";
 import { namesInText, useNames } from "./names";
 import { lackOf, Plan } from "./Plan";
@@ -29,17 +30,26 @@ interface ViewProps {
   onType: (source: string, typed: string[]) => void;
 }
 
+/** By the service's ID, or "" for a new one, with the stored spec that the editing began from. */
+export const serviceDrafts = newDrafts<{ base: ServiceSpec; state: Cell<EditorState> }>();
+
 /** Shows one spec as a form, a file and a swarmctl line. Each changes the others. */
 export function Editor({ initial, serviceId, onDeploy }: Props) {
   const names = useNames();
   const latestNames = useRef(names);
   latestNames.current = names;
+  const key = serviceId ?? "";
+  const [restored] = useState(() => serviceDrafts.get(key)?.state.value);
   const editing = useMemo(
     () =>
-      new Editing(initial, (edit) => {
-        const request = { ...edit, stored: serviceId ? initial : undefined };
-        return call("SpecEditor/Translate", { ...request, ...namesInText(JSON.stringify(request), latestNames.current) });
-      }),
+      new Editing(
+        initial,
+        (edit) => {
+          const request = { ...edit, stored: serviceId ? initial : undefined };
+          return call("SpecEditor/Translate", { ...request, ...namesInText(JSON.stringify(request), latestNames.current) });
+        },
+        restored,
+      ),
     [],
   );
   useEffect(() => editing.retry(), [names]); // they are loaded again after each reconnect
@@ -52,13 +62,17 @@ export function Editor({ initial, serviceId, onDeploy }: Props) {
   function onType(source: string, typed: string[]) {
     deploying.forgetError();
     editing.type(source, typed);
+    serviceDrafts.set(key, { base: initial, state: editing.state });
   }
   async function deploy() {
     const settled = await editing.settled();
-    if (!firstInvalid(settled)) await onDeploy(settled.shown.spec);
+    if (firstInvalid(settled)) return;
+    await onDeploy(settled.shown.spec);
+    serviceDrafts.delete(key);
   }
   return (
     <>
+      {restored && <p class="note busy">This is your unsent draft. Cancel discards it.</p>}
       <div class="editor">
         <Card title="Form">
           <SpecForm state={state} names={names} isUpdate={serviceId !== undefined} onType={onType} />
@@ -71,7 +85,7 @@ export function Editor({ initial, serviceId, onDeploy }: Props) {
         <div class="heading">
           {invalid ? <State tone="bad">Correct {invalid} first.</State> : <Plan spec={spec} serviceId={serviceId} warnings={warnings} />}
           <div class="actions">
-            <a class="button" href={pathTo("services", serviceId)}>
+            <a class="button" href={pathTo("services", serviceId)} onClick={() => serviceDrafts.delete(key)}>
               Cancel
             </a>
             <button

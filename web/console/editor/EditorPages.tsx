@@ -6,11 +6,11 @@ import { useWatch } from "../api/watch";
 import { goTo } from "../frame/route";
 import { Page } from "../parts/Layout";
 import { Pending } from "../parts/State";
-import { useRights } from "../users/permissions";
 import { changeService } from "../services/change";
 import { labelsOf } from "../text/pairs";
-import { Editor } from "./Editor";
-import { blankSpec, differences } from "./spec";
+import { useRights } from "../users/permissions";
+import { Editor, serviceDrafts } from "./Editor";
+import { AUTOSCALE_LABEL, blankSpec, differences } from "./spec";
 
 export function NewServicePage() {
   const initial = blankSpec(labelsOf(useRights().neededLabels("OPERATOR")));
@@ -23,7 +23,7 @@ export function NewServicePage() {
 }
 
 export function EditServicePage({ id }: { id: string }) {
-  const opened = useRef<ServiceSpec | undefined>(undefined);
+  const opened = useRef(serviceDrafts.get(id)?.base);
   const { response, error } = useWatch("Control/GetService", !opened.current && { service_id: id });
   const stored = (opened.current ??= response?.service?.spec);
   if (!stored)
@@ -35,7 +35,10 @@ export function EditServicePage({ id }: { id: string }) {
 
   async function update(spec: ServiceSpec) {
     await changeService(id, (present) => {
-      const changed = differences(present, stored).join(", ");
+      const changed = differences(
+        present.annotations?.labels?.[AUTOSCALE_LABEL] ? { ...present, replicated: stored?.replicated } : present,
+        stored,
+      ).join(", ");
       return changed
         ? fail(`Someone changed ${changed} while you were editing. Save the file to keep your work, then reload the page.`)
         : spec;

@@ -1,5 +1,6 @@
 import type { ProcessSpec, ServiceSpec, SpecPlan, WillFitResponse } from "@contracts";
 import { useSettled, useWatch } from "../api/watch";
+import { Diff } from "../parts/Diff";
 import { State } from "../parts/State";
 import { counted, outOf } from "../text/format";
 import { isProcess } from "./spec";
@@ -59,11 +60,7 @@ export function Changes({ plan: { changes, replaces_tasks: replacesTasks } }: { 
         {counted(changes.length, "change")}
         {replacesTasks && "; tasks will be replaced"}
       </summary>
-      {changes.map(({ field, from, to }) => (
-        <small key={field}>
-          <code>{field}</code>: {from ?? "(not set)"} → {to ?? "(not set)"}
-        </small>
-      ))}
+      <Diff changes={changes} />
     </details>
   );
 }

@@ -1,5 +1,8 @@
 import { useId, useMemo } from "preact/hooks";
 import { State } from "../parts/State";
+import { askForLogin } from "../secrets/RegistryLogins";
+import { useRights } from "../users/permissions";
+import { variablesOf } from "./dotEnv";
 import type { EditorState } from "./editing";
 import type { Names } from "./names";
 import { applies, GROUPS, type Setting } from "./settings";
@@ -47,12 +50,24 @@ function Group({ title, settings, isBasic, ...props }: Props & { title: string; 
 
 function SettingField({ setting, state, names, isUpdate, onType }: Props & { setting: Setting }) {
   const id = useId();
+  const isAdministrator = useRights().has("ADMINISTRATOR");
   const draft = state.drafts[setting.flag];
   const { values, default_value: unset = "", choices } = fieldOf(state, setting);
   // A limit of 0 means no limit, and is shown as an empty field.
   const typed = draft?.typed ?? values ?? [unset === "0" ? "" : unset];
   // A list has a row for each entry, and an empty one for the next.
   const rows = setting.isList && typed.at(-1) !== "" ? [...typed, ""] : typed;
+
+  // A field would join the pasted lines into one entry.
+  function paste(event: ClipboardEvent, row: number) {
+    const text = event.clipboardData?.getData("text/plain") ?? "";
+    if (!setting.isList || !/[\r\n]/.test(text.trim())) return;
+    event.preventDefault();
+    const entries = setting.flag === "--env" ? variablesOf(text) : text.trim().split(/\s*[\r\n]\s*/);
+    const present = rows[row] ?? "";
+    // After "NAME=", the lines are one value, such as a certificate.
+    onType(setting.flag, present.endsWith("=") ? rows.with(row, present + text) : rows.toSpliced(row + 1, 0, ...entries).filter(Boolean));
+  }
 
   function control(value: string, row: number) {
     const common = {
@@ -78,6 +93,7 @@ function SettingField({ setting, state, names, isUpdate, onType }: Props & { set
     return (
       <input
         {...common}
+        onPaste={(event) => paste(event, row)}
         placeholder={setting.example && `e.g. ${setting.example}`}
         list={setting.refersTo && `${id}-names`}
         spellcheck={false}
@@ -97,6 +113,20 @@ function SettingField({ setting, state, names, isUpdate, onType }: Props & { set
             <option key={name} value={name} />
           ))}
         </datalist>
+      )}
+      {setting.flag === "--image" && isAdministrator && (
+        <small>
+          <button type="button" class="link" onClick={askForLogin}>
+            Add a registry login
+          </button>
+        </small>
+      )}
+      {/memory|shm/.test(setting.flag) && /^[1-9]\d{0,5}$/.test(typed[0] ?? "") && (
+        <small>
+          <State tone="warning">
+            Without a unit, this is {typed[0]} bytes. Did you mean {typed[0]}m?
+          </State>
+        </small>
       )}
       {draft?.error && (
         <small id={`${id}-error`}>

@@ -34,8 +34,8 @@ export class Editing {
   readonly #unsent = new Set<string>();
   #running?: Promise<void>;
 
-  constructor(spec: ServiceSpec, translate: (request: TranslateRequest) => Promise<TranslateResponse>) {
-    this.state = new Cell<EditorState>({ shown: { spec }, drafts: {} });
+  constructor(spec: ServiceSpec, translate: (request: TranslateRequest) => Promise<TranslateResponse>, restored?: EditorState) {
+    this.state = new Cell<EditorState>(restored ?? { shown: { spec }, drafts: {} });
     this.#translate = translate;
   }
 

@@ -42,6 +42,7 @@ export const GROUPS: Record<string, Setting[]> = {
     setting("Reserved memory", "--memory-reservation", { example: "512m" }),
     setting("CPU limit", "--cpu-limit"),
     setting("Memory limit", "--memory-limit"),
+    setting("Autoscaling", "--autoscale", { appliesTo: (spec) => !!spec.replicated, example: "min=2,max=10,cpu=70%" }),
     setting("Max concurrent tasks", "--max-concurrent", { appliesTo: (spec) => !!spec.replicated_job }),
     setting("Schedule", "--schedule", { appliesTo: (spec) => !!(spec.replicated_job ?? spec.global_job) }),
     setting("Time zone", "--time-zone", { appliesTo: (spec) => !!(spec.replicated_job ?? spec.global_job) }),
@@ -81,6 +82,7 @@ export const GROUPS: Record<string, Setting[]> = {
     setting("Parallelism", "--update-parallelism", exceptJobs),
     setting("Update delay", "--update-delay", { ...exceptJobs, example: "10s" }),
     setting("Order", "--update-order", exceptJobs),
+    setting("Canaries", "--update-canary", { appliesTo: (spec) => !!spec.replicated, example: "1,promote-after=5m" }),
     setting("On failure", "--update-on-failure", exceptJobs),
   ],
   "Host options": [

@@ -1,12 +1,14 @@
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 import { useCell } from "../api/cell";
 import { messageOf } from "../api/errors";
+import { ClusterPage } from "../cluster/ClusterPage";
 import { Page } from "../parts/Layout";
-import { ErrorNote } from "../parts/State";
+import { ErrorNote, Pending } from "../parts/State";
 import { useRights } from "../users/permissions";
 import { Announcement } from "./Announcement";
 import { ConnectionNotes } from "./ConnectionNotes";
 import { Dialog } from "./Dialog";
+import { loadPages, pages } from "./loadPages";
 import { Menu } from "./Menu";
 import { route } from "./route";
 import { SECTIONS } from "./sections";
@@ -44,8 +46,14 @@ export function Frame() {
 
 function Content({ path, rest }: { path: string; rest: string[] }) {
   const rights = useRights();
+  const loaded = useCell(pages);
+  useLayoutEffect(() => {
+    if (path || !rights.hasAnywhere("VIEWER")) loadPages();
+  }, []);
   const error: unknown = useErrorBoundary()[0];
-  const section = SECTIONS.flat().find((candidate) => candidate.path === path);
+  const section = Object.values(SECTIONS)
+    .flat()
+    .find((candidate) => candidate.path === path);
   if (error)
     return (
       <Page title="This page failed">
@@ -64,5 +72,6 @@ function Content({ path, rest }: { path: string; rest: string[] }) {
         <p>You do not have permission to view this page. An administrator can grant you a role.</p>
       </Page>
     );
-  return <>{section.page(...rest)}</>;
+  if (!path) return <ClusterPage />;
+  return loaded.PAGES ? <>{loaded.PAGES[path]?.(...rest)}</> : <Pending error={loaded.error} />;
 }

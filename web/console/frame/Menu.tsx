@@ -1,6 +1,8 @@
 import { useState } from "preact/hooks";
 import { useCell } from "../api/cell";
 import { call, connection, endSession } from "../api/client";
+import { useWatch } from "../api/watch";
+import { counted } from "../text/format";
 import { useRights } from "../users/permissions";
 import { Brand } from "./Brand";
 import { goTo, pathTo } from "./route";
@@ -20,6 +22,7 @@ async function logOut(): Promise<void> {
 export function Menu({ current }: { current: string }) {
   const rights = useRights();
   const { hello } = useCell(connection.state);
+  const incidents = useWatch("Alerts/ListIncidents", rights.hasAnywhere("VIEWER") && {}).response?.incidents;
   const [isOpen, setOpen] = useState(false); // only narrow screens close it
   return (
     <header class={isOpen ? "menu open" : "menu"}>
@@ -28,22 +31,33 @@ export function Menu({ current }: { current: string }) {
       </button>
       <div class="menu-top">
         <Brand />
+        <span class="cluster-name" title="Cluster">
+          {hello?.cluster_name ?? location.hostname}
+        </span>
         <button aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           Menu
         </button>
       </div>
       <nav aria-label="Pages" onClick={() => setOpen(false)}>
-        {SECTIONS.map((group, index) => (
-          <div key={index}>
-            {group
-              .filter((section) => section.isFor(rights))
-              .map(({ path, title }) => (
-                <a key={path} href={pathTo(path)} aria-current={path === current ? "page" : undefined}>
+        {Object.entries(SECTIONS).map(([heading, group]) => {
+          const allowed = group.filter((section) => section.isFor(rights));
+          return (
+            <div key={heading}>
+              {heading && allowed.length > 0 && <small>{heading}</small>}
+              {allowed.map(({ path, title, icon }) => (
+                <a key={path} aria-label={title} href={pathTo(path)} aria-current={path === current ? "page" : undefined}>
+                  <svg viewBox="0 0 24 24" aria-hidden="true">
+                    <path d={icon} />
+                  </svg>
                   {title}
+                  {path === "alerts" && incidents && (
+                    <b class="badge" data-count={incidents.length} title={counted(incidents.length, "open incident")} />
+                  )}
                 </a>
               ))}
-          </div>
-        ))}
+            </div>
+          );
+        })}
       </nav>
       <div class="menu-bottom">
         <div>

@@ -2,7 +2,7 @@ import { Cell } from "../api/cell";
 
 function read(): string[] {
   try {
-    return location.hash.startsWith("#/") ? location.hash.slice(2).split("/").map(decodeURIComponent) : [];
+    return location.hash.startsWith("#/") ? location.hash.slice(2).replace(/\?.*/, "").split("/").map(decodeURIComponent) : [];
   } catch {
     return [location.hash]; // broken percent escapes name no page
   }

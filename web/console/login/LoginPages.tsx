@@ -6,7 +6,7 @@ import { connection, logIn, loginNotice } from "../api/client";
 import { Brand } from "../frame/Brand";
 import { type Entries, Field, Form, NewPasswordFields } from "../parts/Form";
 import { Page } from "../parts/Layout";
-import { arrival } from "./arrival";
+import { arrival, rememberPage } from "./arrival";
 
 /** The frame of what is shown before a session begins. */
 export function Gate({ title, children }: { title: string; children?: ComponentChildren }) {
@@ -44,7 +44,7 @@ export function LoginPage() {
         <Field label="Password" name="password" type="password" autoComplete="current-password" />
       </Form>
       {about?.has_openid && (
-        <a class="button" href={`${origin}/login/openid`}>
+        <a class="button" href={`${origin}/login/openid`} onClick={rememberPage}>
           Log in with OpenID Connect
         </a>
       )}

@@ -1,6 +1,6 @@
 import type { LogMessage } from "@contracts";
 import { decodeText, fromBase64 } from "../api/bytes";
-import { visible } from "../text/format";
+import { colored, type Span } from "./styling";
 
 export const MAX_LINES = 2000;
 const MAX_LINE_LENGTH = 4096;
@@ -12,7 +12,9 @@ export interface Line {
   time: string;
   taskId: string;
   isStderr: boolean;
+  /** Without color codes. */
   text: string;
+  spans: Span[];
 }
 
 const identityOf = (line: Line) => `${line.time} ${line.taskId} ${line.text}`;
@@ -42,8 +44,8 @@ export class LogBuffer {
     for (const whole of decodeText(fromBase64(data))
       .replace(/\r?\n$/, "")
       .split(/\r?\n/)) {
-      const text = visible(whole.length > MAX_LINE_LENGTH ? `${whole.slice(0, MAX_LINE_LENGTH)}… (truncated)` : whole);
-      const line = { ...source, text, number: this.#count++ };
+      const spans = colored(whole.length > MAX_LINE_LENGTH ? `${whole.slice(0, MAX_LINE_LENGTH)}… (truncated)` : whole);
+      const line = { ...source, spans, text: spans.map((span) => span.text).join(""), number: this.#count++ };
       const expected = this.#expectedAgain.get(identityOf(line));
       if (expected) this.#expectedAgain.set(identityOf(line), expected - 1);
       else this.#lines.push(line);

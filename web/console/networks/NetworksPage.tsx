@@ -7,9 +7,9 @@ import { Check, type Entries, Field, LabelsField } from "../parts/Form";
 import { Chips, Page } from "../parts/Layout";
 import { List, useList } from "../parts/List";
 import { Detailed } from "../parts/Table";
-import { useRights } from "../users/permissions";
 import { UsedByList } from "../services/UsedByList";
 import { pairsOf } from "../text/pairs";
+import { useRights } from "../users/permissions";
 
 const TRAITS = ["ingress", "internal", "attachable"] as const;
 
@@ -50,7 +50,12 @@ export function NetworksPage() {
           ["Labels", (network) => <Chips of={pairsOf(network.labels)} />, "extra"],
           [
             "Actions",
-            (network) => rights.has("OPERATOR", network.labels) && <button onClick={() => remove(network)}>Remove</button>,
+            (network) =>
+              rights.has("OPERATOR", network.labels) && (
+                <button class="destructive" onClick={() => remove(network)}>
+                  Remove
+                </button>
+              ),
             "buttons",
           ],
         ]}

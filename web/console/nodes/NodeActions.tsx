@@ -1,11 +1,13 @@
-import type { NodeRow, NodeSpec } from "@contracts";
+import type { NodeRow } from "@contracts";
 import { call } from "../api/client";
 import { ask, askToRemove } from "../frame/Dialog";
 import { goTo } from "../frame/route";
 import { swarmctl } from "../parts/Command";
 import { LabelsField } from "../parts/Form";
-import { useRights } from "../users/permissions";
 import { pairsOf } from "../text/pairs";
+import { useRights } from "../users/permissions";
+import { changeNode } from "./change";
+import { DrainPreview } from "./NodeLoss";
 
 const CHANGES = {
   Activate: { spec: { availability: "ACTIVE" }, effect: "It accepts new tasks again." },
@@ -37,22 +39,24 @@ export function NodeActions({ node }: { node: NodeRow }) {
         <>
           <button onClick={() => editLabels(node)}>Edit labels</button>
           {button(node.role === "MANAGER" ? "Demote" : "Promote")}
-          <button onClick={() => remove(node)}>Remove</button>
+          <button class="destructive" onClick={() => remove(node)}>
+            Remove
+          </button>
         </>
       )}
     </>
   );
 }
 
-async function changeNode(id: string | undefined, changes: (spec?: NodeSpec) => NodeSpec): Promise<void> {
-  const { node } = await call("Control/GetNode", { node_id: id });
-  await call("Control/UpdateNode", { node_id: id, node_version: node?.meta?.version, spec: { ...node?.spec, ...changes(node?.spec) } });
-}
-
 const confirm = ({ id, name = "" }: NodeRow, verb: keyof typeof CHANGES) =>
   ask({
     title: `${verb} ${name}?`,
-    body: <p>{CHANGES[verb].effect}</p>,
+    body: (
+      <>
+        <p>{CHANGES[verb].effect}</p>
+        {verb === "Drain" && <DrainPreview nodeId={id} />}
+      </>
+    ),
     command: swarmctl("node", verb.toLowerCase(), name),
     submit: verb,
     run: () => changeNode(id, () => CHANGES[verb].spec),

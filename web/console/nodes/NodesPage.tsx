@@ -1,13 +1,14 @@
 import { NodeLink } from "../frame/Links";
-import { Command } from "../parts/Command";
-import { Card, Chips, Page } from "../parts/Layout";
+import { Chips, Page } from "../parts/Layout";
 import { List, useList } from "../parts/List";
 import { Detailed } from "../parts/Table";
-import { useRights } from "../users/permissions";
 import { count, words } from "../text/format";
 import { pairsOf } from "../text/pairs";
 import { useUsage } from "../usage/current";
 import { Meter } from "../usage/Meter";
+import { useRights } from "../users/permissions";
+import { AddNode } from "./AddNode";
+import { SpareCapacity } from "./NodeLoss";
 import { NodeState } from "./NodeState";
 
 export function NodesPage() {
@@ -29,28 +30,32 @@ export function NodesPage() {
                 <NodeLink {...node} />
               </Detailed>
             ),
+            undefined,
+            "name",
           ],
           [
             "State",
             (node) => (
-              <Detailed detail={node.findings ? `check: ${[...new Set(node.findings.map(({ name }) => name))].join(", ")}` : node.message}>
+              <Detailed
+                detail={
+                  node.findings ? `Warnings about its ${[...new Set(node.findings.map(({ name }) => name))].join(" and ")}` : node.message
+                }
+              >
                 <NodeState node={node} />
               </Detailed>
             ),
+            undefined,
+            "state",
           ],
-          ["Role", (node) => words(node.role ?? "WORKER")],
-          ["Tasks", (node) => count(node.tasks), "number"],
+          ["Role", (node) => words(node.role ?? "WORKER"), undefined, "role"],
+          ["Tasks", (node) => count(node.tasks), "number", "tasks"],
           ["CPU in use", (node) => <Meter of="cpu" used={usageOf(node)} {...node} />, "extra"],
           ["Memory in use", (node) => <Meter of="memory" used={usageOf(node)} {...node} />, "extra"],
           ["Labels", (node) => <Chips of={pairsOf(node.labels)} />, "extra"],
         ]}
       />
-      {useRights().has("ADMINISTRATOR") && (
-        <Card title="Add a node">
-          <p>This command installs Skep on a machine and joins it to the cluster.</p>
-          <Command line="swarmctl node add ssh://USER@HOST" />
-        </Card>
-      )}
+      <SpareCapacity />
+      {useRights().has("ADMINISTRATOR") && <AddNode />}
     </Page>
   );
 }

@@ -1,6 +1,8 @@
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
-import { NOTHING } from "../text/format";
+import { connection } from "../api/client";
+import { NOTHING, visible } from "../text/format";
+import { type Tone } from "./State";
 
 interface Titled {
   title: string;
@@ -10,7 +12,7 @@ interface Titled {
 
 export function Page({ title, state, actions, children }: Titled & { state?: ComponentChildren }) {
   useEffect(() => {
-    document.title = `${title} · Skep`;
+    document.title = `${title} · ${connection.state.value.hello?.cluster_name ?? "Skep"}`;
   }, [title]);
   return (
     <>
@@ -24,9 +26,9 @@ export function Page({ title, state, actions, children }: Titled & { state?: Com
   );
 }
 
-export function Card({ title, actions, children }: Titled) {
+export function Card({ title, actions, tone, children }: Titled & { tone?: Tone }) {
   return (
-    <section class="card" aria-label={title}>
+    <section class={tone ? `card toned ${tone}` : "card"} aria-label={title}>
       <div class="heading">
         <h2>{title}</h2>
         <div class="actions">{actions}</div>
@@ -59,5 +61,5 @@ export function TextBlock({ text }: { text: string }) {
 }
 
 export function Chips({ of = [] }: { of?: string[] }) {
-  return <span class="chips">{of.length ? of.map((text) => <code key={text}>{text}</code>) : NOTHING}</span>;
+  return <span class="chips">{of.length ? of.map((text) => <code key={text}>{visible(text)}</code>) : NOTHING}</span>;
 }

@@ -1,7 +1,8 @@
 import type { ComponentChildren } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect } from "preact/hooks";
 import type { Method, Request } from "../api/client";
 import { useSettled, useWatch, type Watched } from "../api/watch";
+import { useQuery } from "../frame/query";
 import { count, outOf } from "../text/format";
 import { Search } from "./Form";
 import { Card } from "./Layout";
@@ -12,14 +13,18 @@ const PAGE_ROWS = 50;
 
 /** Follows one page of a list that the manager searches, sorts and pages. */
 export function useList<M extends Method>(method: M, request: Request<M>, limit = PAGE_ROWS) {
-  const [search, setSearch] = useState("");
-  const [offset, setOffset] = useState(0);
-  const watched = useWatch(method, { ...request, search: useSettled(search) || undefined, offset, limit });
-  function find(text: string) {
-    setSearch(text);
+  const name = method.replace(/.*\//, "").toLowerCase(); // a page may have several lists
+  const [search, setSearch] = useQuery(`${name}.search`);
+  const [sort, setSort] = useQuery(`${name}.sort`);
+  const [from, setFrom] = useQuery(`${name}.from`, "0");
+  const offset = /^\d{1,9}$/.test(from) ? Number(from) : 0;
+  const setOffset = (to: number) => setFrom(String(to));
+  const watched = useWatch(method, { ...request, search: useSettled(search) || undefined, sort: sort || undefined, offset, limit });
+  const fromStart = (set: (text: string) => void) => (text: string) => {
+    set(text);
     setOffset(0);
-  }
-  return { ...watched, search, find, offset, setOffset, limit };
+  };
+  return { ...watched, search, find: fromStart(setSearch), sort, setSort: fromStart(setSort), offset, setOffset, limit };
 }
 
 type Paging = Omit<ReturnType<typeof useList>, "response"> & Watched<{ total?: number }>;
@@ -44,8 +49,27 @@ export function List<T>({ title, list, actions, hasSearch = true, empty, ...tabl
       }
     >
       <ErrorNote error={list.error} />
-      {list.response ? <Table {...table} empty={list.search ? "Nothing matches the search." : empty} /> : !list.error && <Pending />}
+      {list.response ? (
+        <Table {...table} order={list} empty={list.search ? "Nothing matches the search." : empty} />
+      ) : (
+        !list.error && <Pending />
+      )}
       <Pager list={list} />
+    </Card>
+  );
+}
+
+/** A table of a response without pages. */
+export function TableCard<T>({
+  title,
+  of,
+  actions,
+  ...table
+}: TableProps<T> & { title: string; of: Watched<unknown>; actions?: ComponentChildren }) {
+  return (
+    <Card title={title} actions={actions}>
+      <ErrorNote error={of.error} />
+      {of.response ? <Table {...table} /> : !of.error && <Pending />}
     </Card>
   );
 }
@@ -54,8 +78,8 @@ export function Pager({ list: { response, offset, limit, setOffset } }: { list: 
   const total = response?.total ?? 0;
   const lastOffset = Math.max(0, Math.ceil(total / limit) - 1) * limit;
   useEffect(() => {
-    if (offset > lastOffset) setOffset(lastOffset);
-  }, [offset, lastOffset]);
+    if (response && offset > lastOffset) setOffset(lastOffset);
+  }, [offset, lastOffset, !response]);
   if (total <= limit) return null;
   return (
     <div class="actions">

@@ -11,10 +11,11 @@ import { type Entries, Field, LabelsField } from "../parts/Form";
 import { Chips, Page } from "../parts/Layout";
 import { List, useList } from "../parts/List";
 import { Ago } from "../parts/Time";
-import { useRights } from "../users/permissions";
 import { UsedByList } from "../services/UsedByList";
 import { bytes } from "../text/format";
 import { pairsOf } from "../text/pairs";
+import { useRights } from "../users/permissions";
+import { RegistryLogins } from "./RegistryLogins";
 
 const KINDS = {
   secret: {
@@ -64,9 +65,19 @@ export function StoredFilesPage({ noun }: { noun: Noun }) {
           ["Used by", (row) => <UsedByList usedBy={row.used_by} />],
           ["Labels", (row) => <Chips of={pairsOf(row.labels)} />, "extra"],
           ["Created", (row) => <Ago time={row.created_at} />, "extra"],
-          ["Actions", (row) => rights.has(right, row.labels) && <button onClick={() => remove(row)}>Remove</button>, "buttons"],
+          [
+            "Actions",
+            (row) =>
+              rights.has(right, row.labels) && (
+                <button class="destructive" onClick={() => remove(row)}>
+                  Remove
+                </button>
+              ),
+            "buttons",
+          ],
         ]}
       />
+      {noun === "secret" && rights.has("ADMINISTRATOR") && <RegistryLogins />}
       <Command line={swarmctl(noun, "ls")} />
     </Page>
   );

@@ -2,42 +2,73 @@ import type { Fix, ServiceRow } from "@contracts";
 import { Fragment } from "preact";
 import { call } from "../api/client";
 import { useWatch } from "../api/watch";
-import { announce } from "../frame/Announcement";
-import { useAction } from "../parts/action";
-import { ErrorNote } from "../parts/State";
+import { ask } from "../frame/Dialog";
+import { askToLabel } from "../nodes/change";
+import { Diff } from "../parts/Diff";
+import { State } from "../parts/State";
+import { counted, numberOf } from "../text/format";
 import { useRights } from "../users/permissions";
 
 const BRIEF_FIXES = 2;
 
-async function apply(fix: Fix): Promise<void> {
-  if (fix.update_service) await call("Control/UpdateService", fix.update_service);
-  if (fix.update_node) await call("Control/UpdateNode", fix.update_node);
-  announce(`Done: ${fix.title ?? ""}`);
+/** Shows what a fix changes, and applies it after a confirmation. Its request fails if the object has changed meanwhile. */
+export function previewFix(fix: Fix): void {
+  const replaced = numberOf(fix.replaced_tasks);
+  ask({
+    title: `${fix.title ?? ""}?`,
+    body: (
+      <>
+        <p>{fix.effect}</p>
+        <Diff changes={fix.changes} />
+        {replaced > 0 && <State tone="warning">It replaces {counted(replaced, "running task")}.</State>}
+      </>
+    ),
+    command: fix.command,
+    submit: "Apply",
+    run: () => (fix.update_node ? call("Control/UpdateNode", fix.update_node) : call("Control/UpdateService", fix.update_service ?? {})),
+    done: `Done: ${fix.title ?? ""}`,
+  });
 }
 
-/** A button for each change that would unblock the service. */
+const dropped = (fix: Fix) => fix.changes?.find(({ field }) => field === "task.placement.constraints");
+
+// The node label that a fix would stop requiring.
+function labelOf(fix: Fix): string | undefined {
+  const { from = "", to = "" } = dropped(fix) ?? {};
+  const constraint = from.split(", ").find((one) => !to.split(", ").includes(one));
+  return /^node\.labels\.(.+?)\s*==\s*(.+)$/
+    .exec(constraint ?? "")
+    ?.slice(1)
+    .join("=");
+}
+
+/** A button for each change that would unblock the service. Dropping a constraint is never the recommended one. */
 export function Fixes({ service, isBrief }: { service: ServiceRow; isBrief?: boolean }) {
   const rights = useRights();
-  const action = useAction();
   const { response } = useWatch(
     "Why/Fixes",
     service.state !== "STARTING" && rights.has("OPERATOR", service.labels) && { service_id: service.id },
   );
   const fixes = response?.fixes?.filter((fix) => fix.update_service ?? rights.has("OPERATOR")) ?? [];
+  const label = rights.has("ADMINISTRATOR") && fixes.map(labelOf).find(Boolean);
   return (
     <div class="fixes">
+      {label && (
+        <>
+          <button class="primary" onClick={() => askToLabel(label)}>
+            Label a node {label}
+          </button>
+          <small>That node then meets the constraint.</small>
+        </>
+      )}
       {fixes.slice(0, isBrief ? BRIEF_FIXES : undefined).map((fix, index) => (
         <Fragment key={fix.title}>
-          <button class={index === 0 ? "primary" : ""} aria-disabled={action.isBusy} onClick={() => action.run(() => apply(fix))}>
+          <button class={index === 0 && !label && !dropped(fix) ? "primary" : ""} onClick={() => previewFix(fix)}>
             {fix.title}
           </button>
-          <small>
-            {fix.effect}
-            {!isBrief && <code>{fix.command}</code>}
-          </small>
+          <small>{fix.effect}</small>
         </Fragment>
       ))}
-      <ErrorNote error={action.error} />
     </div>
   );
 }

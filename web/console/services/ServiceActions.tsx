@@ -1,11 +1,11 @@
 import type { Service } from "@contracts";
 import { call } from "../api/client";
-import { differences } from "../editor/spec";
+import { changesBetween } from "../editor/spec";
 import { ask, askToRemove } from "../frame/Dialog";
 import { goTo, pathTo } from "../frame/route";
 import { swarmctl } from "../parts/Command";
-import { Chips } from "../parts/Layout";
-import { changeService } from "./change";
+import { Diff } from "../parts/Diff";
+import { changeService, restartService } from "./change";
 import { ScaleField } from "./ScaleField";
 
 const nameOf = (service: Service) => service.spec?.annotations?.name ?? "";
@@ -19,7 +19,9 @@ export function ServiceActions({ service, isScheduled }: { service: Service; isS
       {service.spec?.replicated && <button onClick={() => scale(service)}>Scale</button>}
       {isScheduled ? <button onClick={() => runNow(service)}>Run now</button> : <button onClick={() => restart(service)}>Restart</button>}
       {service.previous_spec && <button onClick={() => rollBack(service)}>Roll back</button>}
-      <button onClick={() => remove(service)}>Remove</button>
+      <button class="destructive" onClick={() => remove(service)}>
+        Remove
+      </button>
     </>
   );
 }
@@ -51,21 +53,21 @@ const restart = (service: Service) =>
     body: <p>All of its tasks are replaced in a rolling update.</p>,
     command: swarmctl("service", "update", nameOf(service), "--force"),
     submit: "Restart",
-    run: () =>
-      changeService(service.id, (spec) => ({
-        ...spec,
-        task: { ...spec.task, force_update: String(BigInt(spec.task?.force_update ?? 0) + 1n) },
-      })),
+    run: () => restartService(service.id),
     done: "Restart started.",
   });
 
-const rollBack = (service: Service) =>
+export const rollBack = (service: Service): void =>
   ask({
     title: `Roll back ${nameOf(service)}?`,
     body: (
-      <p>
-        These fields revert to their previous values: <Chips of={differences(service.spec, service.previous_spec)} />
-      </p>
+      <>
+        <p>
+          It returns to the spec before its last change. Older ones are among its{" "}
+          <a href={pathTo("services", service.id, "revisions")}>revisions</a>.
+        </p>
+        <Diff changes={changesBetween(service.spec, service.previous_spec)} />
+      </>
     ),
     command: swarmctl("service", "rollback", nameOf(service)),
     submit: "Roll back",

@@ -1,4 +1,4 @@
-import type { ServiceRow, ServiceSpec } from "@contracts";
+import type { Service, ServiceRow, ServiceSpec } from "@contracts";
 import type { ComponentChildren } from "preact";
 import { useWatch } from "../api/watch";
 import { GUI_LABEL } from "../editor/spec";
@@ -12,7 +12,6 @@ import { Card, Chips, Facts, Page, TextBlock } from "../parts/Layout";
 import { Pending } from "../parts/State";
 import { Ago } from "../parts/Time";
 import { ServiceRoutes } from "../routes/RouteTable";
-import { type Right, useRights } from "../users/permissions";
 import { STACK_LABEL } from "../stacks/names";
 import { Screen } from "../tasks/Screen";
 import { Shell } from "../tasks/Shell";
@@ -20,13 +19,18 @@ import { TaskChoice } from "../tasks/TaskChoice";
 import { TaskList } from "../tasks/TaskList";
 import { pairsOf } from "../text/pairs";
 import { ChangesAndUse } from "../usage/ChangesAndUse";
+import { type Right, useRights } from "../users/permissions";
+import { Revisions } from "./Revisions";
+import { Rollout } from "./Rollout";
 import { Runs } from "./Runs";
 import { ServiceActions } from "./ServiceActions";
-import { portsOf, ServiceState, taskCount } from "./ServiceState";
-import { NetworkProblems, Why } from "./Why";
+import { Ports, ServiceState, taskCount } from "./ServiceState";
+import { settingsOf } from "./Settings";
+import { ServiceNotes, Why } from "./Why";
 
 interface Shown {
   service: ServiceRow;
+  stored: Service;
   spec: ServiceSpec;
   taskId?: string;
 }
@@ -34,6 +38,7 @@ interface Shown {
 const TABS: { title: string; right: Right; View: (shown: Shown) => ComponentChildren }[] = [
   { title: "Overview", right: "VIEWER", View: Overview },
   { title: "Logs", right: "VIEWER", View: Logs },
+  { title: "Revisions", right: "VIEWER", View: Revisions },
   { title: "Shell", right: "shell", View: (shown) => <TaskChoice title="Shell" View={Shell} {...shown} /> },
   { title: "Files", right: "shell", View: (shown) => <TaskChoice title="Files" View={FileBrowser} {...shown} /> },
   { title: "GUI", right: "screens", View: (shown) => <TaskChoice title="GUI" View={Screen} {...shown} /> },
@@ -68,23 +73,27 @@ export function ServicePage({ id, tab = "overview", taskId }: { id: string; tab?
           </a>
         ))}
       </nav>
-      <Current key={taskId} service={service} spec={stored.spec} taskId={taskId} />
+      <Current key={taskId} service={service} stored={stored} spec={stored.spec} taskId={taskId} />
     </Page>
   );
 }
 
-function Overview({ service, spec }: Shown) {
+function Overview({ service, stored, spec }: Shown) {
+  const isUpdating = stored.update_status?.state?.endsWith("COMPLETED") === false;
   const stack = service.labels?.[STACK_LABEL];
   return (
     <>
-      {service.reason ? <Why service={service} /> : <NetworkProblems service={service} />}
+      {service.reason && <Why service={service} />}
+      {isUpdating && <Rollout service={service} stored={stored} />}
+      <ServiceNotes service={service} />
       <Facts
         of={{
           Tasks: taskCount(service),
           Mode: service.mode,
           ...(stack && { Stack: <StackLink name={stack} /> }),
           [spec.task?.generic ? "Command" : "Image"]: service.image,
-          Ports: <Chips of={portsOf(service)} />,
+          Ports: <Ports service={service} />,
+          ...settingsOf(spec),
           Labels: <Chips of={pairsOf(service.labels)} />,
           Created: <Ago time={service.created_at} />,
         }}

@@ -1,15 +1,22 @@
 import type { ServiceRow } from "@contracts";
 import { ServiceLink } from "../frame/Links";
+import { useQuery } from "../frame/query";
 import { pathTo } from "../frame/route";
 import { Command } from "../parts/Command";
+import { Choice } from "../parts/Form";
 import { Chips, Page } from "../parts/Layout";
 import { List, useList } from "../parts/List";
 import { type Column, Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
-import { useRights } from "../users/permissions";
+import { STACK_LABEL } from "../stacks/names";
 import { count } from "../text/format";
+import { pairsOf } from "../text/pairs";
 import { useUsageColumns } from "../usage/current";
-import { portsOf, ServiceState, taskCount } from "./ServiceState";
+import { useRights } from "../users/permissions";
+import { useSelection } from "./selection";
+import { Ports, ServiceState, taskCount } from "./ServiceState";
+
+const TECHNICAL_LABELS = /^(com\.docker\.|traefik\.|skep\.(?!role=))/;
 
 export const SERVICE_COLUMNS: Column<ServiceRow>[] = [
   [
@@ -19,17 +26,20 @@ export const SERVICE_COLUMNS: Column<ServiceRow>[] = [
         <ServiceLink {...service} />
       </Detailed>
     ),
+    undefined,
+    "name",
   ],
   [
     "State",
     (service) => (
-      <Detailed detail={service.reason?.summary}>
+      <Detailed detail={service.headline ?? service.reason?.summary}>
         <ServiceState service={service} />
       </Detailed>
     ),
     "wide",
+    "state",
   ],
-  ["Tasks", taskCount, "number"],
+  ["Tasks", taskCount, "number", "tasks"],
 ];
 
 export function ServicesPage() {
@@ -50,21 +60,52 @@ export function NewServiceButton() {
 }
 
 export function ServiceList({ title }: { title: string }) {
-  const list = useList("Lists/Services", {});
+  const [shown, setShown] = useQuery("show");
+  const [group, setGroup] = useQuery("group");
+  const list = useList("Lists/Services", { only_troubled: shown === "troubled", by_stack: group === "stack" || undefined });
+  const selection = useSelection(list.response?.rows);
   const usage = useUsageColumns("SERVICE", list.response?.rows);
   return (
     <List
       title={title}
       list={list}
+      groupOf={group === "stack" ? (service) => service.labels?.[STACK_LABEL] ?? "No stack" : undefined}
+      actions={
+        <>
+          {selection.actions}
+          <Choice
+            label="Services to show"
+            value={shown}
+            options={[
+              ["", "Any state"],
+              ["troubled", "Not converged"],
+            ]}
+            onChange={setShown}
+          />
+          <Choice
+            label="Grouping"
+            value={group}
+            options={[
+              ["", "Ungrouped"],
+              ["stack", "By stack"],
+            ]}
+            onChange={setGroup}
+          />
+        </>
+      }
       rows={list.response?.rows}
       keyOf={(service) => service.id}
-      empty="There are no services yet. A service keeps containers or processes running on the nodes."
+      empty={
+        shown ? "All services have converged." : "There are no services yet. A service keeps containers or processes running on the nodes."
+      }
       columns={[
+        ...selection.columns,
         ...SERVICE_COLUMNS,
-        ["Failures", (service) => count(service.failures), "extra"],
+        ["Failures", (service) => count(service.failures), "extra number", "failures"],
         ...usage,
-        ["Ports", (service) => <Chips of={portsOf(service)} />, "extra"],
-        ["Modified", (service) => <Ago time={service.updated_at} />, "extra"],
+        ["Ports", (service) => <Ports service={service} />, "extra"],
+        ["Labels", (service) => <Chips of={pairsOf(service.labels).filter((pair) => !TECHNICAL_LABELS.test(pair))} />, "extra"],
+        ["Modified", (service) => <Ago time={service.updated_at} />, "extra", "updated"],
       ]}
     />
   );

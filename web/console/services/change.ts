@@ -15,3 +15,6 @@ export async function changeService(
     rollback,
   });
 }
+
+export const restartService = (id?: string): Promise<void> =>
+  changeService(id, (spec) => ({ ...spec, task: { ...spec.task, force_update: String(BigInt(spec.task?.force_update ?? 0) + 1n) } }));

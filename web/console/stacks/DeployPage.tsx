@@ -1,7 +1,8 @@
 import type { RefObject } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { decodeFile } from "../api/bytes";
 import { call } from "../api/client";
+import { newDrafts } from "../editor/drafts";
 import { goTo, pathTo } from "../frame/route";
 import { useAction } from "../parts/action";
 import { FileButton, readFile } from "../parts/Files";
@@ -29,7 +30,9 @@ export function DeployPage({ name }: { name?: string }) {
   );
 }
 
-// The text may contain secrets, so it exists only in the form, and autocomplete="off" keeps it out of the browser's saved sessions.
+const drafts = newDrafts<Draft>();
+
+// The text may contain secrets, so it exists only in memory, and autocomplete="off" keeps it out of the browser's saved sessions.
 function DeployForm({ name, cancelPath }: { name: string; cancelPath: string }) {
   const form = useRef<HTMLFormElement>(null);
   const result = useRef<HTMLDivElement>(null);
@@ -41,6 +44,11 @@ function DeployForm({ name, cancelPath }: { name: string; cancelPath: string }) 
   useEffect(() => {
     if (current) result.current?.focus();
   }, [reviewed]);
+  useLayoutEffect(() => {
+    for (const [field, value] of Object.entries<string | boolean>({ ...drafts.get(cancelPath) })) {
+      Object.assign(form.current?.elements.namedItem(field) ?? {}, typeof value === "boolean" ? { checked: value } : { value });
+    }
+  }, []);
 
   function read(): Draft {
     const entries = new Entries(form.current ?? undefined);
@@ -52,6 +60,7 @@ function DeployForm({ name, cancelPath }: { name: string; cancelPath: string }) 
     ];
     const typed = { name, text, variables, profiles, prune: entries.has("prune") };
     setDraft(typed);
+    drafts.set(cancelPath, typed);
     return typed;
   }
   function onInput() {
@@ -67,8 +76,12 @@ function DeployForm({ name, cancelPath }: { name: string; cancelPath: string }) 
   }
   async function start(seen: Review) {
     const replacement = await deploy(call, seen);
-    if (replacement) setReviewed(replacement);
-    else if (form.current) goTo("stacks", seen.stack?.name);
+    if (replacement) {
+      setReviewed(replacement);
+      return;
+    }
+    drafts.delete(cancelPath);
+    if (form.current) goTo("stacks", seen.stack?.name);
   }
   const isReady = current && canDeploy(current);
   return (
@@ -105,7 +118,7 @@ function DeployForm({ name, cancelPath }: { name: string; cancelPath: string }) 
             {action.isBusy ? <State tone="busy">{reviewed ? "Deploying…" : "Planning…"}</State> : <Verdict current={current} />}
           </div>
           <div class="actions">
-            <a class="button" href={cancelPath}>
+            <a class="button" href={cancelPath} onClick={() => drafts.delete(cancelPath)}>
               Cancel
             </a>
             <button class={isReady ? undefined : "primary"} aria-disabled={action.isBusy}>

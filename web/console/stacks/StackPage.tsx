@@ -10,9 +10,10 @@ import { ErrorNote, Pending, State } from "../parts/State";
 import { Detailed, Table } from "../parts/Table";
 import { Ago } from "../parts/Time";
 import { SERVICE_COLUMNS } from "../services/ServicesPage";
-import { portsOf } from "../services/ServiceState";
+import { Ports } from "../services/ServiceState";
 import { count, visible } from "../text/format";
 import { useRights } from "../users/permissions";
+import { Deployments } from "./Deployments";
 import { actionText, DeploymentState, StepState } from "./DeploymentState";
 import { DEPLOY_PATH, STACK_LABEL } from "./names";
 import { explained } from "./support";
@@ -36,7 +37,9 @@ export function StackPage({ name }: { name: string }) {
       <a class="button" href={pathTo("stacks", DEPLOY_PATH, name)}>
         Deploy a file
       </a>
-      <button onClick={() => remove(name, volumes)}>Remove</button>
+      <button class="destructive" onClick={() => remove(name, volumes)}>
+        Remove
+      </button>
     </>
   );
   return (
@@ -48,7 +51,7 @@ export function StackPage({ name }: { name: string }) {
           rows={services}
           keyOf={(service) => service.id}
           empty="The stack has no services."
-          columns={[...SERVICE_COLUMNS, ["Ports", (service) => <Chips of={portsOf(service)} />, "extra"]]}
+          columns={[...SERVICE_COLUMNS, ["Ports", (service) => <Ports service={service} />, "extra"]]}
         />
       </Card>
       {volumes && (
@@ -56,6 +59,7 @@ export function StackPage({ name }: { name: string }) {
           <Chips of={volumes} />
         </Card>
       )}
+      {deployment && <Deployments name={name} />}
       <Command line={swarmctl("stack", "services", name)} />
     </Page>
   );

@@ -1,3 +1,4 @@
+import { useWatch } from "../api/watch";
 import { NodeLink } from "../frame/Links";
 import { pathTo } from "../frame/route";
 import { Chips, Page } from "../parts/Layout";
@@ -5,17 +6,25 @@ import { List, useList } from "../parts/List";
 import { State } from "../parts/State";
 import { Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
-import { bytes, count, counted, NOTHING, words } from "../text/format";
+import { bytes, count, counted, measured, NOTHING, rounded, words } from "../text/format";
+import { Acls } from "./Acls";
 import { Health } from "./Health";
 
 const ROWS = 15;
 
 export function StreamsPage() {
+  const findings = useWatch("StreamsOverview/Status", {}).response?.findings?.filter((finding) => !finding.is_resolved);
   return (
     <Page title="Streams">
-      <Brokers />
-      <Topics />
+      {findings?.map(({ text }) => (
+        <p key={text} class="note warning">
+          <State tone="warning">{text}</State>
+        </p>
+      ))}
       <Groups />
+      <Topics />
+      <Brokers />
+      <Acls />
     </Page>
   );
 }
@@ -64,7 +73,7 @@ function Topics() {
       list={list}
       rows={list.response?.rows}
       keyOf={(topic) => topic.name}
-      empty="There are no topics. To create one: swarmctl streams create NAME"
+      empty="There are no topics. Any Kafka client can create one."
       columns={[
         ["Name", (topic) => <a href={pathTo("streams", topic.name)}>{topic.name}</a>],
         [
@@ -78,6 +87,7 @@ function Topics() {
         ["Partitions", (topic) => count(topic.partitions), "extra number"],
         ["Moving", (topic) => count(topic.moving_partitions), "extra number"],
         ["Replication factor", (topic) => count(topic.replication_factor), "extra number"],
+        ["Records/s", (topic) => measured(topic.records_per_second, rounded), "number"],
         ["Size", (topic) => bytes(topic.size_bytes), "number"],
       ]}
     />
@@ -96,7 +106,8 @@ function Groups() {
       columns={[
         ["Group", (group) => group.id],
         ["State", ({ state }) => <State tone={state === "Stable" ? "good" : state === "Empty" ? "idle" : "busy"}>{state}</State>],
-        ["Members", (group) => count(group.members), "number"],
+        ["Lag", ({ lag }) => (lag ? <b>{count(lag)}</b> : NOTHING), "number"],
+        ["Members", (group) => count(group.members), "extra number"],
         ["Topics", (group) => <Chips of={group.topics} />, "extra"],
         ["Last commit", (group) => <Ago time={group.last_commit_at} />, "extra"],
       ]}

@@ -5,7 +5,12 @@ import { Attached } from "./Attached";
 import { openChannel } from "./channel";
 import type { InTask } from "./TaskChoice";
 
-const BEST_SHELL = ["/bin/sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"];
+// For a user without a name, bash's usual prompt would be "I have no name!".
+const BEST_SHELL = [
+  "/bin/sh",
+  "-c",
+  "command -v bash >/dev/null || exec sh; id -un >/dev/null 2>&1 && exec bash; PS1='\\w\\$ ' exec bash --norc",
+];
 const SCROLLBACK_LINES = 5000;
 
 export function Shell({ taskId }: InTask) {
@@ -39,6 +44,13 @@ function openShell(taskId: string, { Terminal, FitAddon }: Libraries["terminal"]
     },
   );
   terminal.onData((text) => void channel.write(encodeText(text)));
+  // For screen readers the terminal ignores text that comes without a key event, as from a phone's keyboard.
+  let isKeyDown = false;
+  element.addEventListener("keydown", () => (isKeyDown = true), true);
+  element.addEventListener("keyup", () => (isKeyDown = false), true);
+  terminal.textarea?.addEventListener("beforeinput", ({ inputType, data }) => {
+    if (inputType === "insertText" && data && !isKeyDown) terminal.input(data);
+  });
   terminal.onResize(() => void channel.send({ resized: size() }));
   const resizes = new ResizeObserver(() => fit.fit());
   resizes.observe(element);

@@ -1,22 +1,22 @@
 import type { ServiceRow, TaskRow } from "@contracts";
-import { useState } from "preact/hooks";
 import { NodeLink, ServiceLink } from "../frame/Links";
+import { useQuery } from "../frame/query";
 import { pathTo } from "../frame/route";
 import { Choice } from "../parts/Form";
 import { List, useList } from "../parts/List";
 import { State, type Tone } from "../parts/State";
 import { type Column, Detailed } from "../parts/Table";
 import { Ago, clockTime, useNow } from "../parts/Time";
-import { useRights } from "../users/permissions";
-import { words } from "../text/format";
+import { NOTHING, words } from "../text/format";
 import { useUsageColumns } from "../usage/current";
+import { useRights } from "../users/permissions";
 
 const TASKS_ON_A_PAGE = 10;
 const SHORTEST_SPAN_MS = 60_000;
 
-const stateOf = ({ state = "NEW", lost }: TaskRow) => (lost ? "lost" : words(state));
+export const stateOfTask = ({ state = "NEW", lost }: TaskRow): string => (lost ? "lost" : words(state));
 
-function toneOf({ state, ended, lost }: TaskRow): Tone {
+export function toneOfTask({ state, ended, lost }: TaskRow): Tone {
   if (lost) return "bad";
   if (state === "RUNNING" || state === "COMPLETE") return "good";
   if (state === "FAILED" || state === "REJECTED" || state === "ORPHANED") return "bad";
@@ -25,7 +25,7 @@ function toneOf({ state, ended, lost }: TaskRow): Tone {
 
 /** The tasks of a service or a node, each with its lifetime on a common timeline. */
 export function TaskList({ service, nodeId }: { service?: ServiceRow; nodeId?: string }) {
-  const [shown, setShown] = useState("all");
+  const [shown, setShown] = useQuery("tasks.show", service?.mode?.endsWith("job") ? "all" : "current");
   const list = useList("Lists/Tasks", { service_id: service?.id, node_id: nodeId, without_ended: shown !== "all" }, TASKS_ON_A_PAGE);
   const rows = list.response?.rows ?? [];
   const usage = useUsageColumns("TASK", rows);
@@ -34,14 +34,23 @@ export function TaskList({ service, nodeId }: { service?: ServiceRow; nodeId?: s
   const start = Math.min(now - SHORTEST_SPAN_MS, ...rows.map((task) => Date.parse(task.created_at ?? "") || now));
   const owner: Column<TaskRow> = service
     ? ["Node", (task) => <NodeLink id={task.node_id} name={task.node_name} />, "extra"]
-    : ["Service", (task) => <ServiceLink id={task.service_id} name={task.service_name} />, "extra"];
+    : [
+        "Service",
+        (task) =>
+          task.service_id ? (
+            <ServiceLink id={task.service_id} name={task.service_name} />
+          ) : (
+            <a href={pathTo("frameworks", task.service_name)}>{task.service_name}</a>
+          ),
+        "extra",
+      ];
   return (
     <List
       title="Tasks"
       list={list}
       rows={rows}
       keyOf={(task) => task.id}
-      empty="There are no tasks."
+      empty={shown === "all" ? "There are no tasks." : "There are no active tasks."}
       actions={
         <Choice
           label="Tasks to show"
@@ -56,11 +65,14 @@ export function TaskList({ service, nodeId }: { service?: ServiceRow; nodeId?: s
       columns={[
         ["Task", (task) => <span title={task.id}>{task.name}</span>],
         owner,
+        ["Revision", (task) => <Detailed detail={task.canary && "canary"}>{task.revision ?? NOTHING}</Detailed>, "extra"],
         [
           "State",
           (task) => (
-            <Detailed detail={task.reason?.summary}>
-              <State tone={toneOf(task)}>{stateOf(task)}</State>
+            <Detailed
+              detail={task.reason?.next_try_at ? `Next attempt at ${clockTime(new Date(task.reason.next_try_at))}` : task.reason?.summary}
+            >
+              <State tone={toneOfTask(task)}>{stateOfTask(task)}</State>
             </Detailed>
           ),
           "wide",
@@ -83,7 +95,7 @@ function Life({ task, start, now }: { task: TaskRow; start: number; now: number 
   const between = (from: number, to: number) => ({ left: percent(from - start), right: percent(now - to) });
   const label = `created at ${clockTime(new Date(created))}, ${words(task.state ?? "NEW")} at ${clockTime(new Date(since))}`;
   return (
-    <div class={`life ${toneOf(task)}`} role="img" aria-label={label} title={label}>
+    <div class={`life ${toneOfTask(task)}`} role="img" aria-label={label} title={label}>
       {task.ended ? <i style={between(created, since)} /> : <i class="waits warning" style={between(created, runs ? since : now)} />}
       {runs && <i style={between(since, now)} />}
     </div>

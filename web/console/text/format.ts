@@ -43,7 +43,15 @@ export const words = (name: string): string => name.toLowerCase().replaceAll("_"
 
 /** Spells out control characters, and those that turn the direction of text. */
 export const visible = (text: string): string =>
-  text.replace(/(?![\t\n])[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, (character) => {
+  text.replace(/(?![\t\n])[\p{Cc}\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu, (character) => {
     const code = character.charCodeAt(0).toString(16);
     return code.length > 2 ? `\\u${code}` : `\\x${code.padStart(2, "0")}`;
   });
+
+/** A hue for a name, the same on every page. The golden angle keeps those of web.1 and web.2 apart. */
+export const hueOf = (name: string): number =>
+  (name.split("").reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9973, 0) * 137.5) % 360;
+
+/** For example "2 cores, 4 GiB". */
+export const amounts = (nanoCpus?: string, memoryBytes?: string): string =>
+  [nanoCpus && cores(numberOf(nanoCpus) / NANO), memoryBytes && bytes(memoryBytes)].filter(Boolean).join(", ") || NOTHING;

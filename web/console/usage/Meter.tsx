@@ -7,7 +7,7 @@ export interface Load {
   capacity?: CpuAndMemory;
 }
 
-/** Shows what is used as a bar, and what is reserved as a hatched one beneath it. */
+/** Shows what is used as a bar, and what is reserved as a lighter one behind it. */
 export function Meter({ of, used, reserved, capacity }: Load & { of: "cpu" | "memory" }) {
   const format = of === "cpu" ? cores : bytes;
   const amount = (both?: CpuAndMemory) => (of === "cpu" ? numberOf(both?.nano_cpus) / NANO : numberOf(both?.memory_bytes));

@@ -1,31 +1,30 @@
-import type { HistoryRow, UsageSeries, UsageSeriesRequest_Of, UsageSeriesRequest_Range } from "@contracts";
-import { useState } from "preact/hooks";
+import type { HistoryRow, UsageSeries, UsageSeriesRequest_Of } from "@contracts";
+import { useMemo } from "preact/hooks";
 import { useWatch } from "../api/watch";
+import { useQuery } from "../frame/query";
 import { Choice } from "../parts/Form";
 import { Card } from "../parts/Layout";
 import { Pending } from "../parts/State";
 import { byteRate, bytes, cores } from "../text/format";
 import { Chart } from "./Chart";
 
+const RANGES = { "15": "Last 15 minutes", "60": "Last hour", "360": "Last 6 hours", "1440": "Last day" };
+
+// Keeps the last points of each column.
+function lastMinutes(series: UsageSeries, minutes: number): UsageSeries {
+  const points = (60 * minutes) / (series.step_seconds ?? 1);
+  return Object.fromEntries(
+    Object.entries(series).map(([name, column]: [string, unknown]) => [name, Array.isArray(column) ? column.slice(-points) : column]),
+  );
+}
+
 export function UsageCharts({ of, id, changes = [] }: { of: UsageSeriesRequest_Of; id?: string; changes?: HistoryRow[] }) {
-  const [range, setRange] = useState<UsageSeriesRequest_Range>("HOUR");
-  const { response, error } = useWatch("Usage/Series", { of, id, range });
+  const [range, setRange] = useQuery("usage.minutes", "60");
+  const { response, error } = useWatch("Usage/Series", { of, id, range: Number(range) > 60 ? "DAY" : "HOUR" });
+  const series = useMemo(() => response && lastMinutes(response, Number(range)), [response, range]);
   return (
-    <Card
-      title="Resource usage"
-      actions={
-        <Choice
-          label="Time range"
-          value={range}
-          options={[
-            ["HOUR", "Last hour"],
-            ["DAY", "Last day"],
-          ]}
-          onChange={setRange}
-        />
-      }
-    >
-      {response ? <Charts series={response} changes={changes} /> : <Pending error={error} />}
+    <Card title="Resource usage" actions={<Choice label="Time range" value={range} options={Object.entries(RANGES)} onChange={setRange} />}>
+      {series ? <Charts series={series} changes={changes} /> : <Pending error={error} />}
     </Card>
   );
 }

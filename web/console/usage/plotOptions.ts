@@ -3,7 +3,7 @@ import type uPlot from "uplot";
 import { colorOf } from "../frame/theme";
 import { clockTime } from "../parts/Time";
 
-export const PLOT_HEIGHT = 140;
+export const PLOT_HEIGHT = 170;
 const DASH = [4, 3];
 const BINARY_STEPS = Array.from({ length: 56 }, (_, power) => 2 ** power);
 

@@ -69,7 +69,9 @@ function Actions({ name = "" }: Person) {
       {rights.has("ADMINISTRATOR") && (
         <>
           <button onClick={() => setPassword(name)}>Set password</button>
-          <button onClick={remove}>Remove</button>
+          <button class="destructive" onClick={remove}>
+            Remove
+          </button>
         </>
       )}
     </>

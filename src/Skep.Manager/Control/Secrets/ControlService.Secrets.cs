@@ -3,6 +3,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Manager.Orchestration.Updates;
 using Skep.Specs;
 using Skep.Specs.Validation;
 using Version = Docker.Swarmkit.V1.Version;
@@ -120,7 +121,9 @@ public sealed partial class ControlService
                 T file = tx.Get<T>(FileId<T>(id)) ?? throw Refusal.NotFound($"could not find {KindOf<T>()} {id}");
                 string? secret = (file as Secret)?.Spec?.Annotations?.Name;
                 List<string> users = [.. tx.List<Service>()
-                    .Where(s => SpecReferences.IdsOf(s.Spec?.Task, type).Contains(id) || SpecReferences.HasCertificate(s.Spec, secret))
+                    .Where(s => SpecReferences.IdsOf(s.Spec?.Task, type).Contains(id) || SpecReferences.HasCertificate(s.Spec, secret)
+                        || (SpecReferences.IdsOf(s.PreviousSpec?.Task, type).Contains(id)
+                            && Canaries.HoldsBack(Canaries.Stored.Find(tx, s.Id), s)))
                     .Select(static s => s.Spec.Annotations.Name).Order(StringComparer.Ordinal)];
                 if (users.Count > 0)
                 {

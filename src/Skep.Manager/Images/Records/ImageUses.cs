@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Specs;
 using Skep.Store;
 
@@ -19,10 +20,11 @@ internal sealed class ImageUses(Func<IStoreLists, IEnumerable<ServiceSpec>> pend
             static (service, key) => (service, key))
         .ToLookup(static use => use.key, static use => use.service);
 
-    /// <summary>The images of present, previous and pending specs, and of tasks that have not ended.</summary>
+    /// <summary>The images of present, previous and pending specs, of revisions, and of tasks that have not ended.</summary>
     public HashSet<(string Name, string? Digest)> All(IStoreLists view) =>
     [
         .. view.List<Service>().SelectMany(static s => new[] { s.Spec, s.PreviousSpec }).Concat(pendingSpecs(view))
+            .Concat(ServiceRevisions.AllSpecs(view))
             .Select(static spec => spec?.Task).Concat(view.List<SwarmTask>().Where(IsLive).Select(static t => t.Spec))
             .Select(static task => task?.Container?.Image).Where(ClusterImage.Is).Distinct()
             .Select(ClusterImage.Of).OfType<ClusterImage>().Select(KeyOf),

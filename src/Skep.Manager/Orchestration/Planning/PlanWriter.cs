@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;
@@ -100,6 +101,7 @@ internal static class PlanWriter
         {
             return;
         }
+        Service before = service;
         service = service.Clone();
         UpdateStatus status = service.UpdateStatus ??= new();
         bool rollback = status.State == UpdateStatus.Types.UpdateState.RollbackStarted;
@@ -123,6 +125,8 @@ internal static class PlanWriter
                 service.SpecVersion = service.PreviousSpecVersion;
                 service.PreviousSpec = null;
                 service.PreviousSpecVersion = null;
+                string failure = FailureText.OfUpdate(step.Message, tx.TasksByService(service.Id));
+                ServiceRevisions.Record(tx, before, service, ChangeAuthor.AutomaticRollback, now.ToDateTimeOffset(), failure);
                 break;
         }
         tx.Update(service);

@@ -1,4 +1,6 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Orchestration.Updates;
+using Skep.Manager.VolumeOperations;
 using Skep.V1;
 
 namespace Skep.Manager.Orchestration;
@@ -54,8 +56,10 @@ internal sealed class ServicePlan
 
     private DirtyCheck Check => field ??= new(Service);
 
+    private DirtyCheck StableCheck => field ??= new(Canaries.Stable(Service));
+
     /// <summary>Whether an update must replace a task.</summary>
-    public bool IsDirty(PlannedTask task) => Check.IsDirty(task.Task, NodeOf(task));
+    public bool IsDirty(PlannedTask task) => (IsHeldBack(task.Task.Slot) ? StableCheck : Check).IsDirty(task.Task, NodeOf(task));
 
     /// <summary>Requests another plan at this time or earlier.</summary>
     public void Wake(DateTimeOffset at)
@@ -108,7 +112,8 @@ internal sealed class ServicePlan
             moves.Add(new(task.Id, TaskState.Shutdown));
         }
         SlotKey place = nodeId.Length > 0 ? slot.Key with { NodeId = nodeId } : slot.Key;
-        var added = new PlannedTask(NewTask.Of(Service, Snapshot.Cluster, place, desired, _newId(), Now));
+        Service template = IsHeldBack(place.Slot) ? Canaries.Stable(Service) : Service;
+        var added = new PlannedTask(NewTask.Of(template, Snapshot.Cluster, place, desired, _newId(), Now));
         added.Task.Annotations = succession?.ToAnnotations();
         slot.Tasks.Add(added);
         Budget.Spend(1);
@@ -138,4 +143,6 @@ internal sealed class ServicePlan
 
     /// <summary>The node of a task, or null.</summary>
     public Node? NodeOf(PlannedTask task) => Snapshot.NodeOf(task.Task.NodeId);
+
+    private bool IsHeldBack(ulong slot) => Canaries.HoldsBack(Snapshot.Canary, Service) && !Snapshot.Canary.Slots.Contains(slot);
 }

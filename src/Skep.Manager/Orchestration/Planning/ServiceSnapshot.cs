@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Orchestration.Updates;
 using Skep.Scheduling;
 using Skep.Store;
 using Skep.V1;
@@ -29,6 +30,7 @@ internal sealed class ServiceSnapshot
         Service = view.Get<Service>(serviceId);
         Tasks = [.. view.TasksByService(serviceId)];
         Schedule = JobSchedules.Stored.Find(view, serviceId);
+        Canary = Canaries.Stored.Find(view, serviceId);
         _nodes = new(StringComparer.Ordinal);
         if (Service?.Spec?.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob)
         {
@@ -81,6 +83,9 @@ internal sealed class ServiceSnapshot
 
     /// <summary>The stored state of a scheduled job, or null.</summary>
     public JobSchedule? Schedule { get; }
+
+    /// <summary>The record of the service's canaries, or null.</summary>
+    public StoredCanary? Canary { get; }
 
     /// <summary>The cluster object, for default settings.</summary>
     public Cluster? Cluster { get; }

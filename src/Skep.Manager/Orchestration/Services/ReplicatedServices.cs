@@ -1,4 +1,6 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Orchestration.Updates;
+using Skep.V1;
 
 namespace Skep.Manager.Orchestration;
 
@@ -10,7 +12,7 @@ internal static class ReplicatedServices
         Dictionary<SlotKey, Slot> slots = Slot.Group(plan.Snapshot.Tasks, static t => SlotKey.Numbered(t.Slot));
         var filled = new List<Slot>();
         var empty = new HashSet<Slot>();
-        foreach (Slot slot in slots.Values)
+        foreach (Slot slot in slots.Values.Where(s => plan.Snapshot.Canary?.Slots.Contains(s.Key.Slot) != true))
         {
             ICollection<Slot> kind = FilledSlots.Filling(plan, slot).Count > 0 ? filled : empty;
             kind.Add(slot);
@@ -31,7 +33,8 @@ internal static class ReplicatedServices
         {
             RemoveAll(plan, slot);
         }
-        foreach (Slot slot in filled)
+        List<Slot> all = plan.Snapshot.Canary is { } canary ? [.. filled, .. PlanCanaries(plan, slots, canary)] : filled;
+        foreach (Slot slot in all)
         {
             RestartSupervisor.Restart(plan, slot);
         }
@@ -40,12 +43,13 @@ internal static class ReplicatedServices
         if (plan.Snapshot.Holds.Count == 0)
         {
             UpdateSupervisor.Update(plan, slots, filled);
-            MoveSupervisor.Move(plan, filled);
+            MoveSupervisor.Move(plan, all);
         }
-        foreach (Slot slot in filled)
+        foreach (Slot slot in all)
         {
             RestartSupervisor.Start(plan, slot);
         }
+        plan.Memory.IsUpToDate &= plan.Snapshot.Canary is null;
         plan.Memory.Prune(slots);
     }
 
@@ -68,6 +72,28 @@ internal static class ReplicatedServices
             static r => r.Slot)];
     }
 
+    // Returns the slots that have a canary.
+    private static List<Slot> PlanCanaries(ServicePlan plan, Dictionary<SlotKey, Slot> slots, StoredCanary canary)
+    {
+        uint count = Canaries.PhaseOf(canary, plan.Service) == StoredCanary.Types.Phase.Ended ? 0 : canary.Count;
+        List<Slot> filled = [];
+        foreach (SlotKey key in canary.Slots.Select(SlotKey.Numbered))
+        {
+            Slot slot = slots[key] = slots.GetValueOrDefault(key) ?? new(key);
+            if (filled.Count == count)
+            {
+                RemoveAll(plan, slot);
+                continue;
+            }
+            if (FilledSlots.Filling(plan, slot).All(plan.IsDirty))
+            {
+                plan.Replace(slot, [.. slot.Wanted], TaskState.Ready);
+            }
+            filled.Add(slot);
+        }
+        return filled;
+    }
+
     private static bool Runs(ServicePlan plan, Slot slot) =>
         slot.Tasks.Exists(t => t.IsWanted && t.Observed == TaskState.Running && !TaskFacts.IsUnreachable(plan.NodeOf(t)));
 
@@ -83,7 +109,7 @@ internal static class ReplicatedServices
 
     private static void ScaleUp(ServicePlan plan, Dictionary<SlotKey, Slot> slots, List<Slot> filled, HashSet<Slot> empty, ulong replicas)
     {
-        HashSet<ulong> taken = [.. filled.Select(static s => s.Key.Slot)];
+        HashSet<ulong> taken = [.. filled.Select(static s => s.Key.Slot), .. plan.Snapshot.Canary?.Slots ?? []];
         ulong number = 0;
         for (int left = plan.Admit(replicas - (ulong)filled.Count); left > 0; left--)
         {

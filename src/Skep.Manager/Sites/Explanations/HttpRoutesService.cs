@@ -77,6 +77,8 @@ public sealed partial class HttpRoutesService(ClusterStore store, TimeProvider t
         status.MoreRouteProblems = (uint)(all.Count - status.RouteProblems.Count);
     }
 
+    internal IEnumerable<SiteCertificateStatus> TroubledCertificates() => RouteFindings.TroubledCertificates(Facts());
+
     private RouteFacts Facts()
     {
         (IStoreLists lists, DateTimeOffset now) = (store.CaptureLists(), time.GetUtcNow());

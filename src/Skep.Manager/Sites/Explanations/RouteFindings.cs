@@ -40,11 +40,13 @@ internal static class RouteFindings
             from problem in Unserved(facts, each.Service, each.Declared, static _ => true)
                 .Concat(Outages(facts, each.Service, each.Declared)).Distinct()
             select $"service {each.Service.Spec.Annotations.Name}: {problem}";
-        IEnumerable<string> certificates = facts.Certificates.Values
-            .Where(c => facts.Routers.Count > 0 || c.Host == facts.Index.Settings.ConsoleHost)
-            .OrderBy(static c => c.Host, StringComparer.Ordinal).Select(facts.ProblemOf).OfType<string>();
-        return routers.Concat(routes).Concat(certificates);
+        return routers.Concat(routes).Concat(TroubledCertificates(facts).Select(certificate => facts.ProblemOf(certificate)!));
     }
+
+    /// <summary>The certificates in use that have a problem, by host.</summary>
+    public static IEnumerable<SiteCertificateStatus> TroubledCertificates(RouteFacts facts) => facts.Certificates.Values
+        .Where(c => facts.ProblemOf(c) is not null && (facts.Routers.Count > 0 || c.Host == facts.Index.Settings.ConsoleHost))
+        .OrderBy(static c => c.Host, StringComparer.Ordinal);
 
     /// <summary>One text for each route that routers do not serve, whatever its tasks.</summary>
     public static IEnumerable<(Service Service, string Problem)> Unserved(RouteFacts facts) =>

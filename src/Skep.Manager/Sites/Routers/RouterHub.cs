@@ -3,6 +3,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Loops;
+using Skep.Manager.VolumeOperations;
 using Skep.Store;
 using Skep.V1;
 
@@ -35,6 +36,7 @@ public sealed partial class RouterHub(
     private readonly Lock _refreshing = new();
     private readonly long _origin = time.GetTimestamp();
     private Run? _run;
+    private TrafficSums? _sums;
 
     // Completed and replaced when a router connects, acknowledges, or changes in the store.
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -53,6 +55,21 @@ public sealed partial class RouterHub(
 
     /// <summary>The traffic of one route on all routers, over the last minute.</summary>
     public RouteTraffic TrafficOf(string serviceId, string route) => Measure(streams => streams.Traffic.Of(serviceId, route, Now)) ?? new();
+
+    /// <summary>The traffic of all routes of a service. The sums of all services are computed together, at most once per second.</summary>
+    internal ServiceTraffic TrafficOfService(string serviceId)
+    {
+        if (_sums is not { } sums || Now - sums.At >= TimeSpan.FromSeconds(1))
+        {
+            (Node[] nodes, RoutingSettings settings) = store.Read(static view => (view.List<Node>().ToArray(), StoredSettings.Of(view)));
+            List<string> routers =
+            [
+                .. from n in nodes where RouterLabel.IsRouter(n) && RouterLabel.IsAllowed(n, settings) && !LostTasks.IsDown(n) select n.Id,
+            ];
+            _sums = sums = new(Now, Measure(streams => streams.Traffic.ByService(routers, Now)));
+        }
+        return sums.Of?.Invoke(serviceId) ?? new();
+    }
 
     /// <summary>Starts a router's stream, which the caller must <see cref="Close"/>.</summary>
     /// <exception cref="RpcException">This manager is not the leader, or the node may not route.</exception>
@@ -251,4 +268,6 @@ public sealed partial class RouterHub(
         /// <summary>Whether the store may have other certificates or challenges than the streams.</summary>
         public bool IsStale { get; set; } = true;
     }
+
+    private sealed record TrafficSums(TimeSpan At, Func<string, ServiceTraffic>? Of);
 }

@@ -1,4 +1,5 @@
 using Skep.Api;
+using Skep.Manager.Orchestration;
 using Skep.V1;
 
 namespace Skep.Manager.Sites.Routers;
@@ -55,9 +56,7 @@ internal sealed class TrafficWindow
         double[] latencies = new double[RouteLatency.BucketCount];
         foreach (List<Slot> slots in _routers.Values)
         {
-            // The time since a report was due counts as time without requests.
-            double overdue = Math.Max(0, (now - slots[^1].ReportedAt - SlotLength).TotalSeconds);
-            double seconds = Math.Max(1, slots.Sum(static slot => slot.Seconds) + overdue);
+            double seconds = SecondsOf(slots, now);
             foreach (Counts counts in slots.Select(slot => slot.Routes.GetValueOrDefault((serviceId, route))).OfType<Counts>())
             {
                 sum.RequestsPerSecond += counts.Requests / seconds;
@@ -71,6 +70,34 @@ internal sealed class TrafficWindow
         (sum.P50Seconds, sum.P99Seconds) = (Percentile(latencies, 0.5), Percentile(latencies, 0.99));
         return sum;
     }
+
+    /// <summary>The traffic by the ID of a service.</summary>
+    /// <param name="routers">The IDs of the nodes that should report.</param>
+    public Func<string, ServiceTraffic> ByService(IReadOnlyCollection<string> routers, TimeSpan now)
+    {
+        bool HasReported(string id) => _routers.GetValueOrDefault(id) is [_, .., var last] && now - last.ReportedAt < 2 * SlotLength;
+        var none = new ServiceTraffic(IsComplete: routers.Count > 0 && routers.All(HasReported));
+        Dictionary<string, ServiceTraffic> sums = [];
+        foreach (List<Slot> slots in _routers.Values)
+        {
+            double seconds = SecondsOf(slots, now);
+            foreach (((string serviceId, _), Counts counts) in slots.SelectMany(static slot => slot.Routes))
+            {
+                ServiceTraffic sum = sums.GetValueOrDefault(serviceId, none);
+                sums[serviceId] = sum with
+                {
+                    Requests = sum.Requests + counts.Requests,
+                    Errors = sum.Errors + counts.Errors,
+                    PerSecond = sum.PerSecond + (counts.Requests / seconds),
+                };
+            }
+        }
+        return serviceId => sums.GetValueOrDefault(serviceId, none);
+    }
+
+    // The time since a report was due counts as time without requests.
+    private static double SecondsOf(List<Slot> slots, TimeSpan now) =>
+        Math.Max(1, slots.Sum(static slot => slot.Seconds) + Math.Max(0, (now - slots[^1].ReportedAt - SlotLength).TotalSeconds));
 
     // Interpolates within a bucket, as Prometheus does. The last bucket has no upper bound, and yields its lower one.
     private static double Percentile(double[] buckets, double fraction)

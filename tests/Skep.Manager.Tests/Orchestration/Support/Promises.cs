@@ -48,7 +48,9 @@ internal sealed class Promises
         List<SwarmTask> others = _manager.Store.Read(
             static v => v.List<SwarmTask>().Where(t => v.Get<Service>(t.ServiceId) is null || t.DesiredState == TaskState.Remove).ToList());
         Require(others.Count == 0, $"{others.Count} tasks are left over");
-        Require(!_manager.Store.Read(static v => v.List<Resource>().Any()), "a drain or a rebalance is left over");
+        Require(
+            _manager.Store.Read(static v => v.List<Resource>().All(static r => r.Kind.Contains("revision"))),
+            "a drain or a rebalance is left over");
         foreach (IGrouping<(string, ulong, string), SwarmTask> slot in _manager.Store.Read(static v => v.List<SwarmTask>().ToList())
             .GroupBy(t => (t.ServiceId, t.Slot, IsGlobal(_manager.Service(t.ServiceId)) ? t.NodeId : "")))
         {

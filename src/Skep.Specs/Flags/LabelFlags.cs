@@ -4,8 +4,8 @@ using F = Skep.Specs.Flags.ServiceFlags;
 
 namespace Skep.Specs.Flags;
 
-/// <summary><c>--schedule</c> and <c>--time-zone</c>.</summary>
-internal static class ScheduleFlags
+/// <summary>The flags whose value is that of a label. An empty value removes the label.</summary>
+internal static class LabelFlags
 {
     public static void Merge(GivenFlags flags, ServiceSpec spec)
     {
@@ -20,10 +20,12 @@ internal static class ScheduleFlags
         }
         Write(F.Schedule, SkepLabels.Schedule);
         Write(F.TimeZone, SkepLabels.TimeZone);
+        Write(F.Autoscale, SkepLabels.Autoscale, off: "off");
+        Write(F.UpdateCanary, SkepLabels.Canary, off: "0");
 
-        void Write(Flag flag, ServiceLabel label)
+        void Write(Flag flag, ServiceLabel label, string off = "")
         {
-            if (flags.Text(flag, "") is { Length: > 0 } value)
+            if (flags.Text(flag, "") is { Length: > 0 } value && value != off)
             {
                 spec.Annotations.Labels[label.Name] = label.Validate!(value) is { } error ? throw new FlagException(flag, error) : value;
             }

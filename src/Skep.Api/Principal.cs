@@ -1,6 +1,6 @@
 using Grpc.Core;
 
-namespace Skep.Access;
+namespace Skep.Api;
 
 /// <summary>Who made a call. Handlers get it from <see cref="Of"/>, on whichever manager the call arrived.</summary>
 /// <param name="Name">The name in the audit log. Names in parentheses are not users.</param>
@@ -14,10 +14,14 @@ public sealed record Principal(string Name, string Address = "", bool IsUser = f
     /// <summary>A client of any manager's control socket.</summary>
     public static readonly Principal ControlSocket = new("(control socket)");
 
+    /// <summary>The name under which a user's session or token appears in the audit log and in revisions.</summary>
+    public static string NameOf(V1.LoginSession session) =>
+        session.TokenName.Length > 0 ? $"{session.Name} (token {session.TokenName})" : session.Name;
+
     /// <summary>A client with a node's certificate.</summary>
     public static Principal Node(string nodeId, string? address) => new($"(node {nodeId})", address ?? "");
 
     /// <summary>The caller of a handler.</summary>
-    public static Principal Of(ServerCallContext context) =>
-        context.UserState.TryGetValue(Key, out object? known) ? (Principal)known : ControlSocket;
+    public static Principal Of(ServerCallContext? context) =>
+        context is not null && context.UserState.TryGetValue(Key, out object? known) ? (Principal)known : ControlSocket;
 }

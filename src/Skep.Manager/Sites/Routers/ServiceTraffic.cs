@@ -1,0 +1,8 @@
+namespace Skep.Manager.Sites.Routers;
+
+/// <summary>The traffic on all routes of a service in the last minute.</summary>
+/// <param name="IsComplete">Whether there is a router, and all that are not down have reported recently.</param>
+internal sealed record ServiceTraffic(double Requests = 0, double Errors = 0, double PerSecond = 0, bool IsComplete = false)
+{
+    public double ErrorRatio => Requests > 0 ? Errors / Requests : 0;
+}

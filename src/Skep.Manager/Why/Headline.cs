@@ -1,0 +1,49 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
+using Skep.Manager.VolumeOperations;
+using Skep.Specs;
+using Skep.V1;
+using RowState = Skep.V1.ServiceRow.Types.State;
+
+namespace Skep.Manager.Why;
+
+/// <summary>Says in one sentence what is wrong with a service. Alerts carry it, so it quotes nothing from an engine or a task.</summary>
+internal static class Headline
+{
+    /// <summary>Empty if the service has converged.</summary>
+    /// <param name="reason">The reason for its state.</param>
+    public static string Of(ServiceDigest service, Reason? reason, WhySnapshot cluster)
+    {
+        string running = $"{service.Count.RunningTasks} of {UserText.Count(service.Wanted, "task")} running";
+        return service.State switch
+        {
+            RowState.Paused => $"{Failures(service, cluster) ?? "A task failed"}; the update is paused",
+            RowState.Unstable => Failures(service, cluster) ?? $"Crashed {service.Crashes} times",
+            RowState.Failing => Failures(service, cluster) ?? (service.Schedule is null ? $"Failing, {running}" : "Its last run failed"),
+            RowState.Waiting => reason is { EngineMessage: "" } ? $"{running}: {reason.Summary}" : $"Waiting for a node, {running}",
+            RowState.Updating => service.Service.AwaitsPromotion() ? "Testing an update with canaries" : $"Updating, {running}",
+            RowState.Starting => $"Starting, {running}",
+            _ => "",
+        };
+    }
+
+    private static string? Failures(ServiceDigest digest, WhySnapshot cluster)
+    {
+        Service service = digest.Service;
+        var check = new DirtyCheck(service);
+        List<SwarmTask> ended =
+        [
+            .. cluster.TasksOf(service.Id)
+                .Where(t => ServiceFailures.IsFailure(t) || (t.Observed() == TaskState.Complete && !service.Spec.IsJob()))
+                .Where(t => service.IsCurrent(t) && !check.IsDirty(t, cluster.NodeOf(t))),
+        ];
+        if (ended.MaxBy(static t => t.ReportedAt()) is not { } last)
+        {
+            return null;
+        }
+        int recent = ended.Count(t => last.ReportedAt() - t.ReportedAt() < ServiceFailures.QuietPeriod);
+        return FailureText.Of(last, Math.Max((ulong)recent, cluster.FailuresOf(service)?.Series?.Crashes ?? 0));
+    }
+}

@@ -1,0 +1,66 @@
+import type { NodeRow } from "@contracts";
+import { useWatch } from "../api/watch";
+import { NodeLink } from "../frame/Links";
+import { pathTo } from "../frame/route";
+import { NodeState } from "../nodes/NodeState";
+import { Card } from "../parts/Layout";
+import { Pending } from "../parts/State";
+import { count, counted, hueOf, numberOf, words } from "../text/format";
+
+const MAX_NODES = 24;
+
+/** Each node with a tile for each of its tasks. Tasks of a service have the same color. */
+export function ClusterMap() {
+  const { response, error } = useWatch("Lists/Nodes", { with_tasks: true, limit: MAX_NODES });
+  const more = numberOf(response?.total) - MAX_NODES;
+  return (
+    <Card title="Nodes and tasks" actions={more > 0 && <a href={pathTo("nodes")}>{counted(more, "more node")}</a>}>
+      {response ? (
+        <div class="map">
+          {response.rows?.map((node) => (
+            <NodeTile key={node.id} node={node} />
+          ))}
+        </div>
+      ) : (
+        <Pending error={error} />
+      )}
+    </Card>
+  );
+}
+
+function NodeTile({ node }: { node: NodeRow }) {
+  const { task_marks: marks = [], tasks = 0 } = node;
+  return (
+    <div>
+      <div class="heading">
+        <b>
+          <NodeLink {...node} />
+        </b>
+        <small>{words(node.role ?? "WORKER")}</small>
+        <div class="actions">
+          <NodeState node={node} />
+        </div>
+      </div>
+      <div class="marks">
+        {marks.map(({ name = "", service_id: id, running }, index) => {
+          const state = node.state === "DOWN" ? "lost" : running ? "running" : "starting";
+          const service = name.replace(/\.[^.]*$/, "");
+          return (
+            <a
+              key={index}
+              class={state}
+              style={{ "--hue": hueOf(service) }}
+              title={`${name}, ${state}`}
+              aria-label={`${name}, ${state}`}
+              href={id ? pathTo("services", id) : pathTo("frameworks")}
+            >
+              {tasks <= 12 && service}
+            </a>
+          );
+        })}
+        {tasks > marks.length && <small>+{count(tasks - marks.length)}</small>}
+        {tasks === 0 && <small>No tasks</small>}
+      </div>
+    </div>
+  );
+}

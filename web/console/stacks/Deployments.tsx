@@ -1,0 +1,48 @@
+import { useWatch } from "../api/watch";
+import { Diff } from "../parts/Diff";
+import { TableCard } from "../parts/List";
+import { Detailed } from "../parts/Table";
+import { Ago } from "../parts/Time";
+import { words } from "../text/format";
+import { DeploymentState } from "./DeploymentState";
+
+const FIELDS_SHOWN = 5;
+
+export function Deployments({ name }: { name: string }) {
+  const history = useWatch("Stacks/History", { name });
+  return (
+    <TableCard
+      title="History"
+      of={history}
+      rows={history.response?.deployments}
+      keyOf={(deployment) => deployment.number}
+      empty="No deployment has been recorded."
+      columns={[
+        ["Deployment", (deployment) => <b>{deployment.number}</b>],
+        [
+          "Started",
+          (deployment) => (
+            <Detailed detail={deployment.author}>
+              <Ago time={deployment.started_at} />
+            </Detailed>
+          ),
+        ],
+        ["State", (deployment) => <DeploymentState deployment={deployment} />],
+        [
+          "Changes",
+          ({ changes, more_changes: more }) => (
+            <Detailed detail={more && `and ${more} more`}>
+              {changes?.map(({ action = "NONE", kind, plan }, index) => (
+                <div key={index}>
+                  {words(action)} {kind} {plan?.name}
+                  <Diff changes={plan?.changes} max={FIELDS_SHOWN} />
+                </div>
+              )) ?? "none"}
+            </Detailed>
+          ),
+          "wide",
+        ],
+      ]}
+    />
+  );
+}

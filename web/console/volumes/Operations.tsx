@@ -1,0 +1,86 @@
+import type { BackupSchedule, VolumeOperation, VolumeOperation_State } from "@contracts";
+import { call } from "../api/client";
+import { useWatch } from "../api/watch";
+import { ask } from "../frame/Dialog";
+import { swarmctl } from "../parts/Command";
+import { TableCard } from "../parts/List";
+import { State, type Tone } from "../parts/State";
+import { Detailed } from "../parts/Table";
+import { Ago, useNow } from "../parts/Time";
+import { bytes, words } from "../text/format";
+
+const TONES: Record<VolumeOperation_State, Tone> = { QUEUED: "idle", RUNNING: "busy", SUCCEEDED: "good", FAILED: "bad", CANCELED: "idle" };
+
+export function Backups() {
+  const schedules = useWatch("VolumeOperations/ListSchedules", {});
+  const now = useNow();
+  function stateOf({ suspended_because: suspended, error, overdue_at: overdue = "" }: BackupSchedule) {
+    const problem = suspended ? "suspended" : error ? "failed" : Date.parse(overdue) <= now && "overdue";
+    return (
+      <Detailed detail={suspended ?? error}>
+        <State tone={problem ? "bad" : "good"}>{problem || "on schedule"}</State>
+      </Detailed>
+    );
+  }
+  return (
+    <TableCard
+      title="Backup schedules"
+      of={schedules}
+      rows={schedules.response?.schedules}
+      keyOf={(schedule) => schedule.volume}
+      empty="Nothing is backed up on a schedule."
+      columns={[
+        ["Volume", (schedule) => <Detailed detail={schedule.location}>{schedule.volume}</Detailed>],
+        [
+          "Schedule",
+          (schedule) => (
+            <Detailed detail={schedule.time_zone}>
+              <code>{schedule.schedule}</code>
+            </Detailed>
+          ),
+          "extra",
+        ],
+        ["State", stateOf, "wide"],
+        ["Last success", (schedule) => <Ago time={schedule.succeeded_at} />],
+      ]}
+    />
+  );
+}
+
+export function Operations({ canChange }: { canChange: boolean }) {
+  const operations = useWatch("VolumeOperations/List", {});
+  return (
+    <TableCard
+      title="Moves, backups and restores"
+      of={operations}
+      rows={operations.response?.operations}
+      keyOf={(operation) => operation.id}
+      empty="There have been none recently."
+      columns={[
+        ["Operation", (operation) => operation.description],
+        [
+          "State",
+          ({ state = "QUEUED", error, step }) => (
+            <Detailed detail={error ?? step}>
+              <State tone={TONES[state]}>{words(state)}</State>
+            </Detailed>
+          ),
+        ],
+        ["Transferred", (operation) => bytes(operation.transferred_bytes), "extra number"],
+        ["Started", (operation) => <Ago time={operation.created_at} />, "extra"],
+        ["Actions", (operation) => canChange && !operation.ended_at && <button onClick={() => cancel(operation)}>Stop</button>, "buttons"],
+      ]}
+    />
+  );
+}
+
+const cancel = ({ description = "", volumes: [volume = ""] = [] }: VolumeOperation) =>
+  ask({
+    title: `Stop the ${description}?`,
+    body: null,
+    command: swarmctl("volume", "cancel", volume),
+    submit: "Stop it",
+    isDangerous: true,
+    run: () => call("VolumeOperations/Cancel", { volume }),
+    done: "It is stopping.",
+  });

@@ -16,7 +16,7 @@ export function RouteTable({ rows, withService = true }: { rows?: RouteRow[]; wi
     <Table
       rows={rows}
       keyOf={(row) => [row.service_id, row.route?.name].join("/")}
-      empty="There are no routes. Add one with: swarmctl service update SERVICE --route-add HOST:PORT"
+      empty="There are no routes. To add one, edit a service and enter HOST:PORT under Routes."
       columns={[
         [
           "Route",

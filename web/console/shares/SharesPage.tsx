@@ -44,7 +44,7 @@ export function SharesPage() {
           [
             "Name",
             ({ name = "" }) =>
-              name === "*" ? (
+              !name ? (
                 "(no share)"
               ) : (
                 <a href={`${pathTo("services")}?services.search=${encodeURIComponent(`skep.role=${name}`)}`}>{name}</a>
@@ -58,7 +58,7 @@ export function SharesPage() {
           [
             "Actions",
             (share) =>
-              canChange && (
+              canChange && share.name && (
                 <>
                   <button onClick={() => edit(share)}>Edit</button>
                   {share.name !== "*" && (

@@ -37,7 +37,7 @@ export function TopicPage({ name }: { name: string }) {
         columns={[
           ["Partition", (partition) => partition.index ?? 0],
           ["Health", (partition) => <Health of={partition.health} />],
-          ["Leader", ({ leader = 0 }) => (leader < 0 ? "none" : brokers([leader]))],
+          ["Leader", ({ leader = 0 }) => (leader < 0 ? "none" : <span class="whole">{brokers([leader])}</span>)],
           ["Replicas", (partition) => brokers(partition.replicas), "extra"],
           ["In sync", (partition) => brokers(partition.in_sync), "extra"],
           ["Moving to", (partition) => <Detailed detail={partition.move_reason}>{brokers(partition.moving_to)}</Detailed>, "extra"],

@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
@@ -21,6 +22,23 @@ public sealed class Commands_from_another_machine(ThreeNodes nodes) : IClassFixt
         Said said = await RunAsync(ssh, socket, "typed", "exec", "far", "sh", "-c", "cat; exit 3");
         Assert.Equal((3, "typed"), (said.Exit, said.Output));
         await c.RemoveAsync("far");
+    }
+
+    [Fact]
+    public async Task Get_the_tasks_variables_and_mounts_only_after_root_has_been_dropped()
+    {
+        SkepCluster c = await nodes.GetAsync();
+        string[] variables = ["--env", "PATH=/absent", "--env", "a.b=1", "--env", "WORD=$(id) 'x'"];
+        await c.CreateAsync("odd", "exec /bin/sleep 100000", [.. variables, "--tmpfs", "/usr/local/bin"]);
+        await c.RunsAsync("odd", 1);
+
+        // With the task's PATH, root would not find setpriv, or would run the task's own.
+        Assert.Equal("/absent\n$(id) 'x'\n", await c.OkAsync("exec", "odd", "/usr/bin/printenv", "PATH", "WORD"));
+
+        const string Plant = "cd /usr/local/bin; printf '#!/bin/sh\nid -u' >setpriv; /bin/chmod +x setpriv";
+        await c.OkAsync("exec", "odd", "/bin/sh", "-c", Plant);
+        Assert.NotEqual("0\n", await c.OkAsync("exec", "odd", "/usr/bin/id", "-u"));
+        await c.RemoveAsync("odd");
     }
 
     [Fact]

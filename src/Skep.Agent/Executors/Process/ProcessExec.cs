@@ -19,7 +19,16 @@ internal sealed class ProcessExec : IExecProcess
         unset SKEP_TERMINAL; exec "$@"
         """;
 
-    private const string InDirectory = """cd "$0" && exec "$@" """;
+    // The commands before this one run as root, so they must not see the task's PATH or LD_PRELOAD. Its variables arrive under other names.
+    private const string InDirectory =
+        """
+        skep_i=0
+        while eval "skep_v=\${SKEP_ENV_$skep_i-}"; [ -n "$skep_v" ]; do
+          command export -- "$skep_v" 2>/dev/null; unset "SKEP_ENV_$skep_i"; skep_i=$((skep_i + 1))
+        done
+        cd "$0" && exec "$@"
+        """;
+
     private const int PieceBytes = 64 * 1024;
 
     private readonly System.Diagnostics.Process _process;
@@ -49,8 +58,7 @@ internal sealed class ProcessExec : IExecProcess
                 "-c", Script, "sh", .. task.CgroupFiles, "--",
                 .. terminal is null ? (string[])[] : ["setsid", "--ctty"],
                 .. SignalWords(),
-                .. task.EnterArguments,
-                .. task.PrivilegeWords(user),
+                .. task.EnterWords(user),
                 "/bin/sh", "-c", InDirectory, request.Dir.Length > 0 ? request.Dir : task.Directory, .. request.Command,
             ];
             foreach (string word in words)
@@ -59,10 +67,10 @@ internal sealed class ProcessExec : IExecProcess
             }
 
             start.Environment.Clear();
-            foreach (string variable in task.Environment.Concat(request.Env))
+            start.Environment["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+            foreach ((int index, string variable) in task.Environment.Concat(request.Env).Index())
             {
-                string[] parts = variable.Split('=', 2);
-                start.Environment[parts[0]] = parts.Length == 2 ? parts[1] : "";
+                start.Environment[$"SKEP_ENV_{index}"] = variable.Contains('=') ? variable : $"{variable}=";
             }
 
             if (terminal is not null)
@@ -189,25 +197,15 @@ internal sealed record RunningProcess(
     public static Dictionary<string, string> StatusOf(string process) => File.ReadLines($"/proc/{process}/status")
         .Select(static l => l.Split(':', 2)).ToDictionary(static p => p[0], static p => p[1].Trim(), StringComparer.Ordinal);
 
-    /// <summary>The command prefix that enters the namespaces in which it differs from this process.</summary>
-    public string[] EnterArguments
-    {
-        get
-        {
-            string[] differ = [.. new[] { ("mnt", "--mount"), ("uts", "--uts") }.Where(Differs).Select(static n => n.Item2)];
-            return differ.Length == 0 ? [] : ["nsenter", $"--target={Pid}", .. differ, "--"];
-        }
-    }
-
-    /// <summary>
-    /// The command prefix that assumes its user and drops the privileges that it lacks; empty unless this process runs as root.
-    /// </summary>
+    /// <summary>The command prefix that enters its namespaces and, if this process is root, assumes its user and privileges.</summary>
     /// <param name="other">A different user than its own.</param>
-    public string[] PrivilegeWords(TaskUser? other)
+    public string[] EnterWords(TaskUser? other)
     {
+        string[] differ = [.. new[] { ("mnt", "--mount"), ("uts", "--uts") }.Where(Differs).Select(static n => n.Item2)];
+        string[] enter = differ.Length == 0 ? [] : ["nsenter", $"--target={Pid}", .. differ];
         if (!System.Environment.IsPrivilegedProcess)
         {
-            return [];
+            return enter;
         }
 
         string[] groups = other is null
@@ -215,16 +213,25 @@ internal sealed record RunningProcess(
             : [.. other.Groups.Select(static g => g.ToString(CultureInfo.InvariantCulture))];
         ulong bounds = ulong.Parse(Status["CapBnd"], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         IEnumerable<string> kept = Enumerable.Range(0, 64).Where(c => (bounds >> c & 1) != 0).Select(static c => $",+cap_{c}");
-        return
+        string uid = other?.Uid.ToString(CultureInfo.InvariantCulture) ?? Status["Uid"].Split('\t')[0];
+        string[] restrict =
         [
             "setpriv",
-            $"--reuid={other?.Uid.ToString(CultureInfo.InvariantCulture) ?? Status["Uid"].Split('\t')[0]}",
             $"--regid={other?.Gid.ToString(CultureInfo.InvariantCulture) ?? Status["Gid"].Split('\t')[0]}",
             groups.Length == 0 ? "--clear-groups" : $"--groups={string.Join(',', groups)}",
-            "--inh-caps=-all",
             $"--bounding-set=-all{string.Concat(kept)}",
             .. Status.GetValueOrDefault("NoNewPrivs") == "1" ? (string[])["--no-new-privs"] : [],
-            "--",
+        ];
+        if (enter.Length == 0 || uid == "0")
+        {
+            return [.. enter, .. restrict, $"--reuid={uid}", "--inh-caps=-all", "--"];
+        }
+
+        // A task's mounts can replace any program, so nsenter itself changes the user. It inherits the capabilities that it needs for that.
+        return
+        [
+            "setpriv", "--inh-caps=+sys_admin,+sys_chroot,+sys_ptrace,+setuid", .. restrict, .. enter, $"--setuid={uid}",
+            "setpriv", "--inh-caps=-all", "--",
         ];
     }
 

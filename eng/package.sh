@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# eng/package.sh BINARIES DIRECTORY: builds a Debian package and a tarball of BINARIES in DIRECTORY.
+# eng/package.sh BINARIES DIRECTORY [RUNNABLE]: builds a Debian package and a tarball of BINARIES in DIRECTORY. If they are for another
+# architecture, RUNNABLE has a build for this machine, which generates the manuals.
 # The same programs and sources give the same bytes: names are sorted, owners and times fixed. The projects must have been restored.
 set -euo pipefail
-[ $# = 2 ] || { echo "usage: eng/package.sh BINARIES DIRECTORY" >&2; exit 2; }
-programs=$(realpath "$1") target=$(realpath -m "$2")
+[[ $# = [23] ]] || { echo "usage: eng/package.sh BINARIES DIRECTORY [RUNNABLE]" >&2; exit 2; }
+programs=$(realpath "$1") target=$(realpath -m "$2") runnable=$(realpath "${3:-$1}")
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 umask 022
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || echo 0)}
@@ -11,7 +12,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 # Runs a program as on any machine: what is set on this one would stand in the manual as a default.
-run() { env -i HOME=/nonexistent "$programs/$1" "${@:2}"; }
+run() { env -i HOME=/nonexistent DOTNET_ROOT="${DOTNET_ROOT:-}" "$runnable/$1" "${@:2}"; }
 
 add_program() {
   local name=$1
@@ -86,16 +87,16 @@ make_deb() {
   cp -a "$work/usr" "$root/"
   install -m 755 packaging/debian/{postinst,prerm,postrm} "$root/DEBIAN/"
   size=$(find "$root/usr" -type f -printf '%s\n' | awk '{ sum += $1 } END { print int(sum / 1024) }')
-  sed "s/VERSION/$deb_version/; s/SIZE/$size/" packaging/debian/control >"$root/DEBIAN/control"
+  sed "s/VERSION/$deb_version/; s/SIZE/$size/; s/ARCH/$arch/" packaging/debian/control >"$root/DEBIAN/control"
   (cd "$root" && find usr -type f | LC_ALL=C sort | xargs md5sum >DEBIAN/md5sums)
   fix_times "$root"
   # swarmd itself reads the package when it upgrades, and knows gzip alone.
-  dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$target/skep_${deb_version}_amd64.deb" >/dev/null
+  dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$target/skep_${deb_version}_$arch.deb" >/dev/null
 }
 
 # For /usr/local, or any directory: manual pages and completion scripts are in their usual places below it.
 make_tarball() {
-  local name=skep-$version-linux-amd64
+  local name=skep-$version-linux-$arch
   local root=$work/$name
   cp -a "$work/usr" "$root"
   mv "$root/share/zsh/vendor-completions" "$root/share/zsh/site-functions"
@@ -104,6 +105,9 @@ make_tarball() {
   tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --format=gnu -cf - "$name" | gzip -6n >"$target/$name.tar.gz"
 }
 
+# Byte 18 of an ELF file names its machine.
+arch=amd64
+[ "$(od -An -tu1 -j18 -N1 "$programs/swarmd" | xargs)" != 183 ] || arch=arm64
 version=$(run swarmctl version | sed 's/.* //')
 # Builds before a release have versions below it that grow, so that apt takes each for newer than the last.
 deb_version=$version~$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M)

@@ -2,7 +2,7 @@
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1
-log="$root/artifacts/log"
+log="$root/artifacts/log" published="$root/bin"
 mkdir -p "$log"
 
 say() { printf '%s\n' "$*" >&2; }
@@ -77,7 +77,7 @@ build_binaries() {
   end_compiler
 }
 
-# publish FLAG...: publishes the production binaries to bin/, compiled ahead of time.
+# publish FLAG...: publishes the production binaries to $published, compiled ahead of time.
 publish() {
   need_packages clang:clang zlib1g-dev:/usr/include/zlib.h
   local flags=()
@@ -85,7 +85,7 @@ publish() {
     flags=(-p:PublishAot=false)
     say "No C linker (clang or gcc) found: without ahead-of-time compilation, the binaries start slower, use more memory and need the .NET runtime."
   fi
-  mkdir -p "$root/bin"
+  mkdir -p "$published"
   flags+=(-p:RunAnalyzers=false "$@")
 
   # The native compiler keeps little more than one core busy, so two run at once. What they share is built first.
@@ -100,6 +100,16 @@ publish() {
 
 publish_built() {
   say "Publishing $1."
-  quietly "publish-$1" dotnet publish "$root/src/$1" -c Release -o "$root/bin" -v q --no-restore -p:BuildProjectReferences=false \
+  quietly "publish-$1" dotnet publish "$root/src/$1" -c Release -o "$published" -v q --no-restore -p:BuildProjectReferences=false \
     -p:UseSharedCompilation=true "${@:2}"
+}
+
+# cross_publish amd64|arm64: publishes the production binaries for the other architecture.
+cross_publish() {
+  local triple=x86_64-linux-gnu
+  [ "$1" = amd64 ] || triple=aarch64-linux-gnu
+  local packages=(clang:clang "gcc-${triple/_/-}:$triple-gcc" "libc6-dev-$1-cross:/usr/$triple/lib/libc.so")
+  need_packages "${packages[@]}"
+  command -v "$triple-gcc" >/dev/null || die "Cross-building needs these Debian packages: ${packages[*]%%:*}"
+  publish "-p:CrossRuntime=linux-${1/amd/x}" "-p:ObjCopyName=$triple-objcopy"
 }

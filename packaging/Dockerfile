@@ -1,7 +1,8 @@
 # ./run --image builds it, with the Debian package's directory as the build context. It contains the binaries and their dependencies.
 ARG DEBIAN=debian:bookworm-slim
 FROM $DEBIAN AS extracted
-COPY skep_*_amd64.deb /skep.deb
+ARG ARCH=amd64
+COPY skep_*_${ARCH}.deb /skep.deb
 RUN dpkg -x /skep.deb /skep
 
 FROM $DEBIAN

@@ -25,11 +25,14 @@ public static unsafe partial class Libc
 
     public const int OpenReadOnlyCloseOnExec = 0x80000;
     public const int OpenReadWriteCreateCloseOnExec = 0x80000 | 0x40 | 2;
-    public const int OpenWriteDirectCloseOnExec = 0x80000 | 0x4000 | 1;
-    public const int OpenWriteDirectSyncCloseOnExec = OpenWriteDirectCloseOnExec | 0x1000;
+    public static readonly int OpenWriteDirectCloseOnExec = 0x80000 | (IsArm64 ? 0x10000 : 0x4000) | 1;
+    public static readonly int OpenWriteDirectSyncCloseOnExec = OpenWriteDirectCloseOnExec | 0x1000;
 
     /// <summary>O_TMPFILE: creates an unnamed file in a directory, which is deleted when it is closed.</summary>
-    public const int OpenNamelessCloseOnExec = 0x410000 | 0x80000 | 2;
+    public static readonly int OpenNamelessCloseOnExec = 0x400000 | (IsArm64 ? 0x4000 : 0x10000) | 0x80000 | 2;
+
+    // It swaps the values of O_DIRECT and O_DIRECTORY.
+    private static bool IsArm64 => RuntimeInformation.ProcessArchitecture == Architecture.Arm64;
 
     public const int ModeOwnerOnly = 0x180;
     public const int LockExclusive = 2;

@@ -29,7 +29,11 @@ internal static class JoinChecks
             ManagerResponseKind.NoRoute => Error(
                 $"no route to {address}. Check the address, and that this machine is on the manager's network (see ip route)"),
             ManagerResponseKind.Refused => Error(
-                $"{address} refuses connections. Check that swarmd runs there as a manager: run swarmctl node ls on that machine"),
+                $"{address} refuses connections. Check that swarmd runs there as a manager: run swarmctl node ls on that machine. "
+                + $"If it does, a firewall rejects TCP port {address[port..]}"),
+            ManagerResponseKind.Rejected => Error(
+                $"a firewall rejects connections to {address}, or that machine is down. With firewalld, run there: "
+                + $"sudo firewall-cmd --permanent --add-port={address[port..]}/tcp && sudo firewall-cmd --reload"),
             ManagerResponseKind.NoResponse => Error(
                 $"{address} does not respond. Check that the machine is up and that its firewall allows TCP port {address[port..]}"),
             ManagerResponseKind.AnotherProgram => Error(
@@ -76,6 +80,7 @@ internal enum ManagerResponseKind
     UnknownName,
     NoRoute,
     Refused,
+    Rejected,
     NoResponse,
     Silent,
     AnotherProgram,

@@ -38,7 +38,7 @@ internal abstract class FrameSender(Stream stream) : ISender
         {
             do
             {
-                Volatile.Write(ref _state, Sending);
+                Interlocked.Exchange(ref _state, Sending); // a full fence: the queues must be read after it
                 while (true)
                 {
                     _writer.Clear();

@@ -157,7 +157,7 @@ internal static unsafe class PlanBuilder
                 Mode = file.Mode & 0xFFF,
             });
             // A tmpfs allocates whole pages.
-            size += ((file.Data.Length / 4096) + 1) * 4096;
+            size += ((file.Data.Length / Environment.SystemPageSize) + 1) * Environment.SystemPageSize;
         }
         plan->FileCount = steps.Count;
         plan->Files = (FileStep*)arena.Take((nuint)(sizeof(FileStep) * steps.Count));
@@ -167,6 +167,6 @@ internal static unsafe class PlanBuilder
         }
         plan->SecretsDirectory = arena.Text(SecretsDirectory);
         // Inodes and directories need pages of their own.
-        plan->SecretsData = arena.Text($"mode=0755,size={size + ((steps.Count + 4) * 4096L)}");
+        plan->SecretsData = arena.Text($"mode=0755,size={size + ((steps.Count + 4L) * Environment.SystemPageSize)}");
     }
 }

@@ -16,14 +16,13 @@ namespace Swarmctl.Clusters;
 /// </summary>
 internal static class ClusterUpgradeCommand
 {
-    private const int PieceBytes = 256 * 1024;
     private const long DefaultWorkersAtATime = 10;
 
     // Longer than a node needs to fetch the package, and to roll back to its previous binaries.
     private static readonly TimeSpan NodeWithin = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    private static readonly Argument<string[]> Words = CommandFactory.Words("file");
+    private static readonly Argument<string[]> Words = CommandFactory.Words("file [file]");
     private static readonly Option<long> WorkersAtATime = CommonFlags.Integer(
         "--parallel", $"Number of workers to upgrade in parallel (default {DefaultWorkersAtATime})");
 
@@ -32,38 +31,56 @@ internal static class ClusterUpgradeCommand
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
-        string path = s.One(Words, "file missing: specify the package, for example swarmctl cluster upgrade skep_0.2.0_amd64.deb");
+        string[] paths = s.Flags.GetValue(Words) is { Length: 1 or 2 } files ? files : throw new UserException(
+            "file missing: specify one package for each architecture, for example swarmctl cluster upgrade skep_0.2.0_amd64.deb");
         long atATime = s.Has(WorkersAtATime) ? s.Flags.GetValue(WorkersAtATime) : DefaultWorkersAtATime;
         if (atATime is < 1 or > 1000)
         {
             throw new UserException($"invalid argument \"{atATime}\" for --parallel: expected 1 to 1000");
         }
-        string digest = Digest(path);
+        List<UploadedPackage> packages = [];
+        foreach (string path in paths)
+        {
+            packages.Add(await UploadedPackage.UploadAsync(s, path, ct));
+        }
         IReadOnlyList<Node> nodes = await NodesAsync(s, ct);
-        var plan = UpgradePlan.Of(nodes, digest, (int)atATime);
+        if (packages.Find(static p => p.Architecture.Length == 0) is { } unknown
+            && nodes.Where(SkepMark.IsOn).DistinctBy(UpgradePlan.ArchitectureOf).Count() > 1)
+        {
+            throw new UserException($"the nodes have two architectures, so the name {unknown.Path} must end with amd64.deb or arm64.deb");
+        }
+        string DigestFor(Node node) => UpgradePlan.PackageFor(node, packages).Description.Digest;
+        var plan = UpgradePlan.Of(nodes, DigestFor, (int)atATime);
         await TellAsync(s, plan, ct);
         s.Connection.Retries = true;
-        string request = PackageLabels.Request(digest, UpgradePlan.NextAttempt(nodes, s.Now));
+        long attempt = UpgradePlan.NextAttempt(nodes, s.Now);
+        string RequestFor(Node node) => PackageLabels.Request(DigestFor(node), attempt);
         int all = plan.Steps.Sum(step => step.Count);
         var done = new HashSet<string>();
         foreach (Node down in plan.Down)
         {
-            await RequestAsync(s, down.Id, request, ct);
+            await RequestAsync(s, down.Id, RequestFor(down), ct);
         }
         foreach (IReadOnlyList<Node> step in plan.Steps)
         {
             await WaitForManagersAsync(s, ct);
-            await GiveAsync(s, path, digest, ct);
+            await EnsurePackagesAsync();
             foreach (Node node in step)
             {
-                await RequestAsync(s, node.Id, request, ct);
+                await RequestAsync(s, node.Id, RequestFor(node), ct);
             }
-            if (await FollowAsync(s, step, request, done, ct) is { } problem)
+            if (await FollowAsync(s, step, RequestFor, done, ct) is { } problem)
             {
                 throw new UserException(
                     $"{problem}\n{done.Count} of {all} nodes were upgraded; both builds work together. To continue, fix this and run "
                     + "the same command again. To roll back, run it with the previous package.");
             }
+        }
+        if (plan.Down.Count > 0 && packages.Count > 1)
+        {
+            // The last step may have elected a leader that has only the package for its own architecture.
+            await WaitForManagersAsync(s, ct);
+            await EnsurePackagesAsync();
         }
         if (s.Json)
         {
@@ -80,19 +97,8 @@ internal static class ClusterUpgradeCommand
         {
             s.Fail($"{ObjectNames.Of(node)} was skipped: {PackageLabels.WhyUnable(node)}");
         }
-    }
 
-    private static string Digest(string path)
-    {
-        try
-        {
-            using FileStream file = File.OpenRead(path);
-            return Convert.ToHexStringLower(SHA256.HashData(file));
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new UserException($"{path} cannot be read: {e.Message}");
-        }
+        Task EnsurePackagesAsync() => Task.WhenAll(packages.Select(package => package.EnsureAsync(s, ct)));
     }
 
     private static async Task TellAsync(Session s, UpgradePlan plan, CancellationToken ct)
@@ -118,39 +124,6 @@ internal static class ClusterUpgradeCommand
     private static async Task<IReadOnlyList<Node>> NodesAsync(Session s, CancellationToken ct) =>
         (await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes;
 
-    // The leader changes while managers are upgraded, and the next one may not have the package.
-    private static async Task GiveAsync(Session s, string path, string digest, CancellationToken ct)
-    {
-        var packages = new Packages.PackagesClient(s.Connection.Invoker);
-        try
-        {
-            await packages.DescribeAsync(new() { Digest = digest }, cancellationToken: ct);
-            return;
-        }
-        catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
-        {
-            // The package is uploaded below.
-        }
-        using AsyncClientStreamingCall<PackagePiece, PackageDescription> call = packages.Keep(cancellationToken: ct);
-        await using FileStream file = File.OpenRead(path);
-        byte[] buffer = new byte[PieceBytes];
-        try
-        {
-            await call.RequestStream.WriteAsync(
-                new() { Description = new() { Digest = digest, SizeBytes = file.Length } }, ct);
-            while (await file.ReadAsync(buffer, ct) is > 0 and int read)
-            {
-                await call.RequestStream.WriteAsync(new() { Data = ByteString.CopyFrom(buffer, 0, read) }, ct);
-            }
-            await call.RequestStream.CompleteAsync();
-        }
-        catch (Exception e) when (e is RpcException or CallEndedException)
-        {
-            // The response explains why the leader stopped the upload.
-        }
-        await call.ResponseAsync;
-    }
-
     private static Task<Node> RequestAsync(Session s, string nodeId, string request, CancellationToken ct) => VersionedChange.MakeAsync(
         async () => (await s.Control.GetNodeAsync(new() { NodeId = nodeId }, cancellationToken: ct)).Node,
         node => node.Meta?.Version,
@@ -165,7 +138,7 @@ internal static class ClusterUpgradeCommand
 
     // Waits until every node of a step runs the new binaries. Returns the first problem.
     private static async Task<string?> FollowAsync(
-        Session s, IReadOnlyList<Node> step, string request, HashSet<string> done, CancellationToken ct)
+        Session s, IReadOnlyList<Node> step, Func<Node, string> requestFor, HashSet<string> done, CancellationToken ct)
     {
         long start = s.Time.GetTimestamp();
         var waiting = step.ToDictionary(n => n.Id, ObjectNames.Of);
@@ -177,12 +150,12 @@ internal static class ClusterUpgradeCommand
                 {
                     continue;
                 }
-                if (PackageLabels.WhyFailed(node, request) is { } why)
+                if (PackageLabels.WhyFailed(node, requestFor(node)) is { } why)
                 {
                     return $"{name} rolled back to its previous binaries: {why}";
                 }
                 if (node.Status?.State == NodeStatus.Types.State.Ready
-                    && PackageLabels.InstalledOn(node) == request)
+                    && PackageLabels.InstalledOn(node) == requestFor(node))
                 {
                     waiting.Remove(node.Id);
                     done.Add(node.Id);

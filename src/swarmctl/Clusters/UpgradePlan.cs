@@ -20,9 +20,9 @@ internal sealed record UpgradePlan(
 {
     /// <summary>Managers come first, one at a time, the leader as the last of them. The workers follow in groups.</summary>
     /// <param name="workersAtATime">How many workers are upgraded in parallel.</param>
-    public static UpgradePlan Of(IEnumerable<Node> nodes, string digest, int workersAtATime)
+    public static UpgradePlan Of(IEnumerable<Node> nodes, Func<Node, string> digestFor, int workersAtATime)
     {
-        ILookup<Kind, Node> kinds = nodes.OrderBy(ObjectNames.Of, StringComparer.Ordinal).ToLookup(n => KindOf(n, digest));
+        ILookup<Kind, Node> kinds = nodes.OrderBy(ObjectNames.Of, StringComparer.Ordinal).ToLookup(n => KindOf(n, digestFor));
         List<Node> toDo = [.. kinds[Kind.ToDo]];
         return new UpgradePlan(
             [
@@ -45,6 +45,27 @@ internal sealed record UpgradePlan(
         .Append(now.ToUnixTimeMilliseconds())
         .Max();
 
+    /// <summary>As <c>uname -m</c> prints it. Podman reports Go's names.</summary>
+    public static string ArchitectureOf(Node node) => node.Description?.Platform?.Architecture switch
+    {
+        "amd64" => "x86_64",
+        "arm64" => "aarch64",
+        var other => other ?? "",
+    };
+
+    /// <exception cref="UserException">Not exactly one package is for the node's architecture.</exception>
+    public static UploadedPackage PackageFor(Node node, List<UploadedPackage> packages)
+    {
+        string architecture = ArchitectureOf(node);
+        return packages.FindAll(p => p.Architecture == architecture || p.Architecture.Length == 0 || architecture.Length == 0) switch
+        {
+            [var only] => only,
+            [] => throw new UserException(
+                $"{ObjectNames.Of(node)} needs {UploadedPackage.NameFor(architecture)}: specify one package for each architecture"),
+            _ => throw new UserException($"both packages may be for {architecture}: expected one for amd64 and one for arm64"),
+        };
+    }
+
     /// <summary>Why a step must not start, or is not finished; null if all managers are healthy.</summary>
     public static string? FindProblem(ManagersStatus managers)
     {
@@ -66,10 +87,10 @@ internal sealed record UpgradePlan(
 
     private static bool IsManager(Node node) => node.ManagerStatus is not null || node.Spec?.DesiredRole == NodeRole.Manager;
 
-    private static Kind KindOf(Node node, string digest) =>
+    private static Kind KindOf(Node node, Func<Node, string> digestFor) =>
         !SkepMark.IsOn(node) ? Kind.Foreign
         : PackageLabels.InstalledOn(node) is not { } installed ? Kind.Unsupported
-        : PackageLabels.DigestOf(installed) == digest ? Kind.Done
+        : PackageLabels.DigestOf(installed) == digestFor(node) ? Kind.Done
         : !IsManager(node) && node.Status?.State == NodeStatus.Types.State.Down ? Kind.Down
         : Kind.ToDo;
 

@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Install;
@@ -52,6 +53,24 @@ public sealed class Packages_on_a_bare_machine(Packages packages) : IClassFixtur
 
         Assert.Equal("", (await machine.RunAsync("systemd-analyze verify --man=no swarmd.service 2>&1")).Ok);
         await StartAsync(machine);
+    }
+
+    [Fact]
+    public async Task An_RPM_runs_a_service_until_it_is_erased()
+    {
+        string deb = await packages.DebAsync(), directory = Directory.CreateTempSubdirectory("skep-rpm-").FullName;
+        _ = (await Shell.RunAsync(Path.Combine(Programs.Repository, "eng/rpm.sh"), [deb, directory], timeout: Timeout)).Ok;
+        await using BareMachines machines = await BareMachines.StartAsync();
+        BareMachine machine = machines[0];
+        machine.CopyIn(Directory.GetFiles(directory, "skep-*.x86_64.rpm").Single(), "/root/skep.rpm");
+        Directory.Delete(directory, recursive: true);
+        _ = (await machine.RunAsync(Apt("install --no-install-recommends rpm"), online: true, Timeout)).Ok;
+
+        // On Debian, rpm knows of no other packages.
+        Assert.Contains("sudo swarmd install", (await machine.RunAsync("rpm --install --nodeps /root/skep.rpm")).Output);
+        await StartAsync(machine);
+
+        Assert.Equal("inactive\n", (await machine.RunAsync("rpm --erase skep && systemctl is-active swarmd")).Output);
     }
 
     [Fact]

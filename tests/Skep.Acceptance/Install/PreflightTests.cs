@@ -2,8 +2,10 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using Docker.Swarmkit.V1;
 using Skep.Acceptance.Harness;
 using Skep.Acceptance.Managers.Storms;
+using Skep.TestEngine;
 
 namespace Skep.Acceptance.Install;
 
@@ -47,6 +49,20 @@ public sealed class PreflightTests(OneNode node) : IClassFixture<OneNode>, IAsyn
     [Fact]
     public async Task Tells_which_addresses_the_machine_has_instead() => await SaysAsync(
         "ERROR address: 198.51.100.7 is not a local address. It has ", 1, At("198.51.100.7:4242"));
+
+    [Fact]
+    public async Task Reports_a_firewall_that_rejects_connections()
+    {
+        await node.GetAsync();
+        await using Lan lan = await Lan.CreateAsync();
+        LanMachine manager = await lan.AddAsync("manager");
+        await manager.RunAsync(
+            "nft 'add table inet f; add chain inet f c { type filter hook input priority 0; }; "
+            + "add rule inet f c tcp dport 4242 reject with icmpx admin-prohibited'");
+
+        await SaysAsync(
+            "ERROR join: a firewall rejects connections to ", 1, [.. Usual, "--join-addr", $"{manager.Address}:4242"], lan.Outside.Wrapper);
+    }
 
     [Fact]
     public async Task Reports_what_responds_where_a_manager_should()

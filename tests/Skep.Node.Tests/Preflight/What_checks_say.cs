@@ -76,7 +76,7 @@ public sealed class What_checks_say
     [InlineData(
         ManagerResponseKind.Refused,
         "ERROR join: 10.140.0.2:4242 refuses connections. Check that swarmd runs there as a manager: run swarmctl node ls on that "
-        + "machine")]
+        + "machine. If it does, a firewall rejects TCP port 4242")]
     [InlineData(
         ManagerResponseKind.NoRoute,
         "ERROR join: no route to 10.140.0.2:4242. Check the address, and that this machine is on the manager's network (see ip route)")]

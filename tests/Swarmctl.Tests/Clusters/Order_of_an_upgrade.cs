@@ -11,7 +11,9 @@ public sealed class Order_of_an_upgrade
     public void Is_one_manager_after_the_other_then_the_workers_in_groups()
     {
         var plan = UpgradePlan.Of(
-            [Node("w3"), Node("w1"), Node("m2", leads: true), Node("m3", leads: false), Node("w2"), Node("m1", leads: false)], "new", 2);
+            [Node("w3"), Node("w1"), Node("m2", leads: true), Node("m3", leads: false), Node("w2"), Node("m1", leads: false)],
+            _ => "new",
+            2);
 
         Assert.Equal(["m1", "m3", "m2", "w1 w2", "w3"], plan.Steps.Select(step => string.Join(' ', step.Select(n => n.Id))));
     }
@@ -32,7 +34,7 @@ public sealed class Order_of_an_upgrade
         Node down = Node("down");
         down.Status = new() { State = NodeStatus.Types.State.Down };
 
-        var plan = UpgradePlan.Of([done, engine, old, down, Node("next", package: "former@3")], "new", 10);
+        var plan = UpgradePlan.Of([done, engine, old, down, Node("next", package: "former@3")], _ => "new", 10);
 
         Assert.Equal("next", Assert.Single(Assert.Single(plan.Steps)).Id);
         Assert.Equal([done], plan.Done);
@@ -53,6 +55,17 @@ public sealed class Order_of_an_upgrade
         Assert.Equal("the manager m2 is unreachable", UpgradePlan.FindProblem(status));
         status.Members[1].Reachable = true;
         Assert.Null(UpgradePlan.FindProblem(status));
+    }
+
+    [Fact]
+    public void Gives_each_node_the_package_for_its_architecture_or_names_the_missing_one()
+    {
+        UploadedPackage deb = new("skep_1_amd64.deb", new()), tarball = new("renamed.tgz", new() { Architecture = "aarch64" });
+        Node x86 = Node("x86"), arm = Node("arm");
+        (x86.Description.Platform, arm.Description.Platform) = (new() { Architecture = "x86_64" }, new() { Architecture = "aarch64" });
+
+        Assert.Equal([deb, tarball], new[] { x86, arm }.Select(node => UpgradePlan.PackageFor(node, [tarball, deb])));
+        Assert.StartsWith("arm needs the arm64 package", Assert.Throws<UserException>(() => UpgradePlan.PackageFor(arm, [deb])).Message);
     }
 
     private static Node Node(string name, bool? leads = null, string package = "") => new()

@@ -17,7 +17,7 @@ internal sealed unsafe class PacketSocket : IDisposable
     public const uint StatusVlanType = 1 << 6;
     public const uint StatusSendRequest = 1;
     public const uint StatusSending = 2;
-    private const int PageBytes = 4096;
+    private static readonly int PageBytes = Environment.SystemPageSize;
     private const int Family = 17;
     private const int Raw = 3;
     private const int CloseOnExec = 0x80000;
@@ -30,7 +30,7 @@ internal sealed unsafe class PacketSocket : IDisposable
     private const ushort AllProtocolsBigEndian = 0x0300;
 
     // Space for the largest frame of segmentation offload, with its header and the offload header.
-    public const int ReceiveFrameBytes = 17 * PageBytes;
+    public static readonly int ReceiveFrameBytes = 64 * 1024 + Environment.SystemPageSize;
     private readonly int _ringBytes;
     private byte* _rings;
     private long _missed;

@@ -121,5 +121,5 @@ public sealed unsafe class MbufPool : PacketPool
         _pool = null;
     }
 
-    private MempoolCache* Cache() => DpdkThread.Lcore is var lcore and >= 0 ? _pool->LocalCaches + lcore : null;
+    private MempoolCache* Cache() => DpdkThread.Lcore is var lcore and >= 0 ? _pool->CacheOf(lcore) : null;
 }

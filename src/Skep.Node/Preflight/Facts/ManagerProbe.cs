@@ -43,7 +43,10 @@ internal static class ManagerProbe
             return e.SocketErrorCode switch
             {
                 SocketError.ConnectionRefused => ManagerResponseKind.Refused,
-                SocketError.NetworkUnreachable or SocketError.HostUnreachable => ManagerResponseKind.NoRoute,
+                SocketError.NetworkUnreachable => ManagerResponseKind.NoRoute,
+
+                // ICMP's "prohibited", for IPv4 and IPv6. An absent host causes the first too, but usually after the timeout.
+                SocketError.HostUnreachable or SocketError.AccessDenied => ManagerResponseKind.Rejected,
                 SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain => ManagerResponseKind.UnknownName,
                 _ => ManagerResponseKind.NoResponse,
             };

@@ -37,7 +37,7 @@ internal static class CloudInit
             }
 
             fetch && tar -xzf "$work/package" -C "$work" &&
-              "$work/skep/bin/swarmd" install --config {{Directory}}/join.toml --join-addr "$manager"{{string.Concat(flags.Select(f => " " + SshConnection.Quote(f)))}} &&
+              "$work"/skep*/bin/swarmd install --config {{Directory}}/join.toml --join-addr "$manager"{{string.Concat(flags.Select(f => " " + SshConnection.Quote(f)))}} &&
               rm -rf {{Directory}}
 
             """;

@@ -10,11 +10,12 @@ namespace Swarmctl.Nodes.Adding;
 /// Installs Skep on machines and joins them, over <c>ssh</c> alone: a machine needs no internet access, and no route to the user's machine.
 /// </summary>
 /// <param name="offer">What the machines need to join.</param>
+/// <param name="packages">A machine gets the last one for its architecture.</param>
 /// <param name="hostname">The name for the machine; null for its own.</param>
 /// <param name="asManager">Whether the machines join as managers.</param>
 /// <param name="flags">More flags of <c>swarmd</c>.</param>
 internal sealed class MachineInstaller(
-    Session s, JoinOffer offer, PackageCopy package, string? hostname, bool asManager, IReadOnlyList<string> flags)
+    Session s, JoinOffer offer, List<PackageCopy> packages, string? hostname, bool asManager, IReadOnlyList<string> flags)
 {
     private const int PieceBytes = 128 * 1024;
     private const string CheckFailed = "ERROR ";
@@ -36,11 +37,12 @@ internal sealed class MachineInstaller(
             MachineReport report = await LookAsync(where, ct);
             if (!await IsPresentAsync(machine, report, ct))
             {
-                if (report.WhyNot(offer.Package) is { } why)
+                PackageCopy package = packages.FindLast(p => p.Description.Architecture == report.Architecture) ?? packages[0];
+                if (report.WhyNot(package.Description) is { } why)
                 {
                     throw new UserException(why);
                 }
-                machine.NodeId = await InstallAsync(machine, where, report, ct);
+                machine.NodeId = await InstallAsync(machine, where, report, package, ct);
                 machine.Report("waiting until the node is ready");
                 Node node = await ReadyAsync(machine.NodeId, ct);
                 machine.End(MachineOutcome.Added, $"is ready as node {node.Description?.Hostname} ({node.Id})");
@@ -108,11 +110,12 @@ internal sealed class MachineInstaller(
     }
 
     /// <returns>The id of the new node.</returns>
-    private async Task<string> InstallAsync(AddedMachine machine, SshMachine where, MachineReport report, CancellationToken ct)
+    private async Task<string> InstallAsync(
+        AddedMachine machine, SshMachine where, MachineReport report, PackageCopy package, CancellationToken ct)
     {
         machine.Report("fetching the package from the manager");
         await using Stream archive = await package.OpenAsync();
-        machine.Report($"uploading the package ({ByteSizes.Format(offer.Package.SizeBytes)})");
+        machine.Report($"uploading the package ({ByteSizes.Format(package.Description.SizeBytes)})");
         byte[] settings = MachineScripts.Settings(
             ("join-addr", offer.Addresses[0]), ("join-token", offer.Token), ("hostname", hostname));
         string? last = null;

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Skep.Api;
 using Skep.V1;
+using Swarmctl.Clusters;
 
 namespace Swarmctl.Nodes.Adding;
 
@@ -55,6 +56,9 @@ internal sealed class MachineReport
     /// <summary>The machine's existing node identity; null if it has none.</summary>
     public NodeOnMachine? Node { get; }
 
+    /// <summary>As <c>uname -m</c> prints it.</summary>
+    public string? Architecture => Of("machine");
+
     /// <summary>Whether the user is not root, but can use <c>sudo</c>.</summary>
     public bool NeedsSudo => Of("root") == "sudo";
 
@@ -62,7 +66,8 @@ internal sealed class MachineReport
     public string? WhyNot(PackageDescription package) =>
         Of("system") is { } system && system != "Linux" ? $"it runs {system}, and Skep runs on Linux"
         : Of("machine") is { } machine && package.Architecture.Length > 0 && machine != package.Architecture
-            ? $"its processor is {machine}, and the manager's binaries are for {package.Architecture}; use another machine"
+            ? $"its processor is {machine}, and the manager's binaries are for {package.Architecture}; it needs "
+                + $"{UploadedPackage.NameFor(machine)}. Pass the tarball with --package"
         : Of("avx2") == "no" && Of("machine") == "x86_64" && NeedsAvx2(package)
             ? $"its processor has no AVX2, which Skep {package.Version} needs; upgrade the cluster first (swarmctl cluster upgrade)"
         : Of("glibc") is { } libc && !IsNewEnough(libc)

@@ -51,8 +51,8 @@ internal static class MachineScripts
         clean() { rm -rf "$T"; }; trap clean EXIT; trap "exit 82" INT TERM; trap "" HUP PIPE;
         dd bs=1 count="$1" of="$T/join.toml" 2>/dev/null && umask 022 && tar -xzf - -C "$T" || exit 82;
         echo skep-extracted; D=$2; shift 2;
-        "$T/skep/bin/swarmd" --version >/dev/null || exit 83;
-        SUDO "$T/skep/bin/swarmd" install --config "$T/join.toml" "$@" </dev/null || exit 84;
+        "$T"/skep*/bin/swarmd --version >/dev/null || exit 83;
+        SUDO "$T"/skep*/bin/swarmd install --config "$T/join.toml" "$@" </dev/null || exit 84;
         echo skep-installed; SUDO cat "$D/certificates/swarm-node.crt"
         """;
 

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using Docker.Swarmkit.V1;
+using Skep.V1;
 using Spectre.Console;
+using Swarmctl.Clusters;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 
@@ -29,12 +32,15 @@ internal static class NodeAddCommand
     private static readonly Option<string> Hostname = CommonFlags.Text("--hostname", "Name of the node (default: the machine's hostname)");
     private static readonly Option<string> JoinAddr = CommonFlags.Text(
         "--join-addr", "Address of a manager that the machines can reach (default: the managers' advertised address)");
+    private static readonly Option<string> Package = CommonFlags.Text(
+        "--package", "Tarball for the machines of its architecture (default: the leader's binaries)", "file");
+
     private static readonly Option<ulong> Parallel = CommonFlags.Count(
         "--parallel", $"Number of machines to install in parallel, up to {MaxParallel} (default {UsualParallel})");
 
     public static Command Make() => CommandFactory.Make(
         Name, "Install Skep on machines over ssh and join them to the cluster", RunAsync, Words, ForCloud, Hostname, JoinAddr, AsManager,
-        Parallel);
+        Package, Parallel);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
@@ -47,6 +53,7 @@ internal static class NodeAddCommand
         bool asManager = s.Flags.GetValue(AsManager);
         (string Address, SshMachine Where)[] targets = [.. machines.Distinct().Select(static m => (m, Parse(m)))];
         JoinOffer offer = await JoinOffer.QueryAsync(s, asManager, s.Flags.GetValue(JoinAddr), ct);
+        PackageDescription? given = s.Flags.GetValue(Package) is { } path ? await UploadAsync(s, path, ct) : null;
         if (s.Flags.GetValue(ForCloud))
         {
             string role = asManager ? "manager" : "worker";
@@ -54,7 +61,7 @@ internal static class NodeAddCommand
                 $"this text contains the join token for {role}s: anyone who can read it can join the cluster. When "
                 + "the machines have joined, "
                 + $"rotate the token: swarmctl cluster update default --rotate-join-token {role}");
-            s.Output.Write(CloudInit.Of(offer, flags));
+            s.Output.Write(CloudInit.Of(offer with { Package = given ?? offer.Package }, flags));
             return;
         }
         var gate = new Lock();
@@ -70,8 +77,9 @@ internal static class NodeAddCommand
                 }
             }
         }))];
-        await using var package = new PackageCopy(s, offer.Package, ct);
-        var installer = new MachineInstaller(s, offer, package, s.Flags.GetValue(Hostname), asManager, flags);
+        await using var own = new PackageCopy(s, offer.Package, ct);
+        await using PackageCopy? other = given is null ? null : new(s, given, ct);
+        var installer = new MachineInstaller(s, offer, other is null ? [own] : [own, other], s.Flags.GetValue(Hostname), asManager, flags);
         var atATime = new ParallelOptions
         {
             MaxDegreeOfParallelism = s.Has(Parallel) ? (int)s.Flags.GetValue(Parallel) : UsualParallel,
@@ -86,6 +94,11 @@ internal static class NodeAddCommand
         await adding;
         Conclude(s, all);
     }
+
+    private static async Task<PackageDescription> UploadAsync(Session s, string path, CancellationToken ct) =>
+        (await UploadedPackage.UploadAsync(s, path, ct)).Description is { Architecture.Length: > 0 } tarball
+            ? tarball
+            : throw new UserException($"invalid --package {path}: expected a tarball, such as skep-VERSION-linux-arm64.tar.gz");
 
     private static void Check(Session s, string[] machines, string[] flags)
     {

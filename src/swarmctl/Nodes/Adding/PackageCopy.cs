@@ -10,7 +10,10 @@ internal sealed class PackageCopy : IAsyncDisposable
 {
     private readonly Lazy<Task<FileStream>> _file;
 
-    public PackageCopy(Session s, PackageDescription package, CancellationToken ct) => _file = new(() => FetchAsync(s, package, ct));
+    public PackageCopy(Session s, PackageDescription package, CancellationToken ct) =>
+        (Description, _file) = (package, new(() => FetchAsync(s, package, ct)));
+
+    public PackageDescription Description { get; }
 
     /// <summary>Opens the package.</summary>
     /// <exception cref="UserException">It could not be fetched.</exception>

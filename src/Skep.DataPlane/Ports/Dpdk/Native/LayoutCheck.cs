@@ -22,8 +22,8 @@ internal static unsafe class LayoutCheck
         // Checks two consecutive caches, so that the size of a cache is checked, too.
         for (int i = 0; i < 2; i++)
         {
-            Hold(pool->LocalCaches[i].Size == cache && pool->LocalCaches[i].Length == 0
-                && pool->LocalCaches[i].FlushThreshold == cache * 3 / 2, "rte_mempool_cache");
+            Hold(pool->CacheOf(i)->Size == cache && pool->CacheOf(i)->Length == 0
+                && pool->CacheOf(i)->FlushThreshold == cache * 3 / 2, "rte_mempool_cache");
         }
         Hold(Marshal.PtrToStringUTF8((nint)ops->Name) == UsualStore, "rte_mempool_ops.name");
         Hold(ops->Enqueue != null && ops->Dequeue != null, "rte_mempool_ops.enqueue");

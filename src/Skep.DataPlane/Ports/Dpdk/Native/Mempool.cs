@@ -12,14 +12,20 @@ internal unsafe struct Mempool
     [FieldOffset(88)] public int OpsIndex;
     [FieldOffset(96)] public MempoolCache* LocalCaches;
     [FieldOffset(104)] public uint Populated;
+
+    public readonly MempoolCache* CacheOf(int lcore) => (MempoolCache*)((byte*)LocalCaches + (nint)lcore * MempoolCache.SizeBytes);
 }
 
 /// <summary><c>struct rte_mempool_cache</c>: the free objects of one lcore, which need no lock.</summary>
-[StructLayout(LayoutKind.Explicit, Size = ObjectsOffset + 2 * MaxSize * 8)]
+[StructLayout(LayoutKind.Explicit)]
 internal unsafe struct MempoolCache
 {
     public const int MaxSize = 512;
-    public const int ObjectsOffset = 64;
+
+    /// <summary>One cache line, which has 128 bytes in DPDK's generic build for arm64.</summary>
+    public static int ObjectsOffset => RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 128 : 64;
+
+    public static int SizeBytes => ObjectsOffset + 2 * MaxSize * 8;
     [FieldOffset(0)] public uint Size;
     [FieldOffset(4)] public uint FlushThreshold;
     [FieldOffset(8)] public uint Length;
@@ -39,6 +45,6 @@ internal unsafe struct MempoolOps
 [StructLayout(LayoutKind.Explicit)]
 internal unsafe struct MempoolOpsTable
 {
-    public const int FirstOffset = 64;
+    public static int FirstOffset => MempoolCache.ObjectsOffset;
     [FieldOffset(4)] public uint Count;
 }

@@ -25,6 +25,7 @@ internal sealed class FilterUnderTest
     public const byte Randr = 140;
     public const byte Keyboard = 135;
     public const byte Input = 131;
+    public const byte Glx = 150;
 
     public const byte GetGeometry = 14;
     public const byte NoOperation = 127;
@@ -45,6 +46,7 @@ internal sealed class FilterUnderTest
                 ["RANDR"] = Randr,
                 ["XKEYBOARD"] = Keyboard,
                 ["XInputExtension"] = Input,
+                ["GLX"] = Glx,
             }.ToFrozenDictionary(),
             HasCompositor = hasCompositor,
             HiddenWindow = HiddenWindow,

@@ -29,6 +29,31 @@ public sealed class Requests_of_a_program
     public void Have_0_in_place_of_another_programs_window(byte opcode) =>
         Assert.Equal(0u, Field(_filter.Pass(Request(opcode, Foreign, 0, 0)), 4));
 
+    [Theory]
+    [InlineData(3, 20)]
+    [InlineData(24, 24)]
+    [InlineData(34, 20)]
+    public void Create_only_OpenGL_contexts_that_render_in_the_program(byte minor, int isDirectAt)
+    {
+        byte[] create = Request(Glx, minor, [Own + 2, 0, 0, 0, 0, 0]);
+        Assert.Equal([GetGeometry, 0, 1, 0], _filter.Pass(create));
+
+        create[isDirectAt] = 1;
+        Assert.Equal(create, _filter.Pass(create));
+    }
+
+    [Fact]
+    public void Send_no_OpenGL_command_to_the_server() => Assert.All(
+        [1, 2, 5, 10, 11, 12, 16, 17, 26, .. Enumerable.Range(36, 220)],
+        minor => Assert.Equal([GetGeometry, 0, 1, 0], _filter.Pass(Request(Glx, (byte)minor, [Window, Window, Window]))));
+
+    [Theory]
+    [InlineData(13)]
+    [InlineData(22)]
+    [InlineData(31)]
+    public void Make_no_OpenGL_drawable_of_what_is_not_theirs(byte minor) => Assert.All(
+        [Root, Foreign], other => Assert.Equal(0u, Field(_filter.Pass(Request(Glx, minor, [0, 0, other, Own + 2, 0])), 12)));
+
     [Fact]
     public void Cannot_take_a_picture_of_the_screen() =>
         Assert.Equal(0u, Field(_filter.Pass(Request(73, 2, [Root, 0, 0x0100_0100, 0xffff_ffff])), 4));

@@ -1,5 +1,6 @@
 // Shows the display of a task. `swarmctl gui attach` serves this page, and passes the connection on to the cluster.
 import RFB from "@novnc/novnc";
+import { shareClipboard } from "./clipboard";
 
 const main = document.querySelector("main");
 const status = document.querySelector("p");
@@ -12,6 +13,7 @@ screen.resizeSession = true;
 
 screen.addEventListener("connect", () => {
   status.textContent = "";
+  screen.focus();
 });
 screen.addEventListener("disconnect", () => {
   status.textContent = "The connection was closed. If swarmctl is still running, reload the page to reconnect.";
@@ -19,15 +21,8 @@ screen.addEventListener("disconnect", () => {
 
 // The clipboard works both ways, as far as the browser allows it.
 if (main.dataset["clipboard"] === "shared") {
-  screen.addEventListener("clipboard", (event) => {
-    navigator.clipboard.writeText(event.detail.text).catch(() => undefined);
-  });
+  const offer = shareClipboard(screen, main);
   window.addEventListener("focus", () => {
-    navigator.clipboard.readText().then(
-      (text) => {
-        screen.clipboardPasteFrom(text);
-      },
-      () => undefined,
-    );
+    navigator.clipboard.readText().then(offer, () => undefined);
   });
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
+using Docker.Swarmkit.V1;
 using Skep.Linux;
 
 namespace Skep.Agent.Displays;
@@ -51,6 +52,7 @@ internal sealed class BrowserDisplay : TaskDisplay
             "-SecurityTypes",
             "None",
             "-AlwaysShared",
+            "-MaxCutText=4194304",
             "-nolisten",
             "tcp",
             "-auth",
@@ -73,8 +75,12 @@ internal sealed class BrowserDisplay : TaskDisplay
         }
     }
 
-    internal override async Task<DisplayClient> NextAsync(bool isFar, CancellationToken ct) =>
-        new(await UnixSocket.ConnectAsync(Path.Combine(Directory, ViewerSocket), ct));
+    internal override async Task<DisplayClient> NextAsync(bool isFar, CancellationToken ct)
+    {
+        // Not with the display, so that the task can start a window manager of its own first.
+        WindowManager.Start(this);
+        return new(await UnixSocket.ConnectAsync(Path.Combine(Directory, ViewerSocket), ct));
+    }
 
     internal override void End() => OwnServer.End(Directory);
 

@@ -19,7 +19,7 @@ internal static class OwnServer
     // The directory may be under /tmp, so it is bind-mounted elsewhere before /tmp is covered.
     private const string Script =
         """
-        echo $$ > "$0/pid" && mount --bind "$0" /mnt && mount -t tmpfs -o mode=1777 tmpfs /tmp && mkdir /tmp/.X11-unix \
+        mount --bind "$0" /mnt && mount -t tmpfs -o mode=1777 tmpfs /tmp && mkdir /tmp/.X11-unix \
         && mount --move /mnt /tmp/.X11-unix \
         && exec setpriv --reuid=65534 --regid=65534 --clear-groups --no-new-privs --inh-caps=-all "$@" >/dev/null 2>&1
         """;
@@ -31,14 +31,22 @@ internal static class OwnServer
     /// <param name="command">The server and its arguments.</param>
     /// <exception cref="IOException">It cannot be started; the message says why.</exception>
     /// <returns>The server's process, which the caller disposes.</returns>
-    public static Process Start(string directory, params string[] command)
+    public static Process Start(string directory, params string[] command) =>
+        Start(directory, ["/bin/sh", "-c", $"echo $$ > \"$0/{PidFile}\" && {Script}"], command);
+
+    /// <summary>Starts a client of a server in the same way. It can signal no other process, and ends with the server.</summary>
+    /// <inheritdoc cref="Start(string, string[])"/>
+    public static Process StartClient(string directory, params string[] command) =>
+        Start(directory, ["--pid", "--net", "--fork", "/bin/sh", "-c", Script], command);
+
+    private static Process Start(string directory, string[] shell, string[] command)
     {
         try
         {
             File.SetUnixFileMode(directory, AsXServersHaveIt);
             return Process.Start(
                 new ProcessStartInfo(
-                    "setsid", ["unshare", "--mount", "--propagation", "private", "/bin/sh", "-c", Script, directory, .. command])
+                    "setsid", ["unshare", "--mount", "--propagation", "private", .. shell, directory, .. command])
                 {
                     WorkingDirectory = "/",
                 })!;

@@ -15,6 +15,7 @@ public static class ExtensionRules
     internal const string Keyboard = "XKEYBOARD";
     internal const string Input = "XInputExtension";
     internal const string XFixes = "XFIXES";
+    internal const string Glx = "GLX";
 
     private static readonly FrozenDictionary<string, RequestRule?[]> ByName = new Dictionary<string, RequestRule?[]>
     {
@@ -41,6 +42,16 @@ public static class ExtensionRules
             DoNothing, Pass, Refuse, Refuse, Pass, DoNothing, // the program's own flags, components, devices
         ],
         [Input] = InputRules(),
+
+        // Only what rendering in the client needs: queries, and the bookkeeping of contexts and drawables. The pixels arrive with PutImage.
+        // No context becomes current in the server, and no OpenGL command or vendor request reaches it.
+        [Glx] =
+        [
+            null, null, null, Own(4, 16), Own(4), null, Own(4), Pass, null, null, // contexts, version
+            null, null, null, Own(12, 16), Pass, Own(4), null, null, Pass, Pass, // pixmaps, visuals, strings
+            DoNothing, Pass, Own(12, 16), Own(4), Own(4, 20), Own(4), null, Own(12), Own(4), Own(4), // the same in GLX 1.3, pbuffers
+            DoNothing, Own(12, 16), Own(4), DoNothing, Own(4, 16), DoNothing, // windows, contexts with attributes, the client's version
+        ],
         [Render] =
         [
             Pass, Pass, Pass, null, Own(4, 8), Own(4), Own(4), Own(4), Own(8, 12, 16), null, // create, change, free, composite

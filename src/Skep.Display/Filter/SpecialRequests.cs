@@ -60,8 +60,13 @@ internal sealed class SpecialRequests(OwnResources own, ServerFacts facts, Selec
         ExtensionRules.Keyboard when r.Data == 1 && r.Has(8) => SelectKeyboardEvents(ref r),
         ExtensionRules.Keyboard when r.Data == 21 && r.Has(8) => SetKeyboardFlags(ref r),
         ExtensionRules.Input => Input(ref r),
+        ExtensionRules.Glx when r.Data is 3 or 24 or 34 => CreateGlContext(ref r, isDirectAt: r.Data == 24 ? 24 : 20),
         _ => Verdict.Pass,
     };
+
+    // An indirect context would run the program's OpenGL commands in the user's X server.
+    private static Verdict CreateGlContext(ref RequestHead r, int isDirectAt) =>
+        r.Has(isDirectAt) && r.From(isDirectAt)[0] == 1 ? Verdict.Pass : Verdict.Refuse;
 
     // Some kinds of events reveal keys that are pressed in any window.
     private static Verdict SelectKeyboardEvents(ref RequestHead r)

@@ -19,6 +19,11 @@ internal static class ScreenFlags
         Description = "Do not share the clipboard in either direction",
     };
 
+    private static readonly Option<bool> NoNxAgent = new("--no-nxagent")
+    {
+        Description = "Do not use nxagent on a high-latency link; OpenGL applications do not work with it",
+    };
+
     private static readonly Option<bool> TakeOver = new("--take-over")
     {
         Description = "Disconnect the current viewer and show the windows here",
@@ -31,7 +36,7 @@ internal static class ScreenFlags
 
     private static readonly TimeSpan LongRoundTrip = TimeSpan.FromMilliseconds(20);
 
-    public static readonly Option[] All = [Compress, NoClipboard, TakeOver, Trust];
+    public static readonly Option[] All = [Compress, NoClipboard, NoNxAgent, TakeOver, Trust];
 
     /// <summary>Finds the user's screen, before anything is started.</summary>
     public static Task<UserDisplay> OpenDisplayAsync(Session s, CancellationToken ct) =>
@@ -41,7 +46,7 @@ internal static class ScreenFlags
     public static async Task<ViewerEnd> ShowAsync(Session s, UserDisplay display, SwarmTask task, CancellationToken ct)
     {
         bool compresses = await CompressesAsync(s, task, ct);
-        bool isFar = await IsFarAsync(s, task, ct);
+        bool isFar = !s.Flags.GetValue(NoNxAgent) && await IsFarAsync(s, task, ct);
         using var viewer = new DisplayViewer(s, display, task.Id, s.Flags.GetValue(TakeOver), compresses, isFar);
         return await viewer.RunAsync(ct);
     }
@@ -71,6 +76,10 @@ internal static class ScreenFlags
             s.Errors.WriteLine(
                 $"The round-trip time is {shortest.TotalMilliseconds:0} ms, so windows will open slowly. Install nxagent on "
                 + $"{node?.Description?.Hostname} to speed this up");
+        }
+        else if (isFar && s.Around.IsTerminal())
+        {
+            s.Errors.WriteLine($"The round-trip time is {shortest.TotalMilliseconds:0} ms, so nxagent is used. OpenGL needs --no-nxagent");
         }
         return isFar;
     }

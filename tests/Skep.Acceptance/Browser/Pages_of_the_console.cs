@@ -202,18 +202,32 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
     }
 
     [Fact]
-    public async Task The_GUI_of_a_task_is_drawn()
+    public async Task The_GUI_of_a_task_fills_the_page_and_takes_pasted_text()
     {
         Assert.SkipWhen(ConsoleTab.OnPath("Xvnc") is null, "there is no Xvnc (Debian: tigervnc-standalone-server)");
         SkepCluster c = await console.GetAsync();
-        await c.CreateAsync("clock", "exec xclock -bg red -geometry 200x200+0+0", "--gui", "browser");
+        await c.CreateAsync("clock", "exec xclock -bg red -geometry 200x200+0+0", "--gui", "browser", "--env", "LANG=C.UTF-8");
         await using ConsoleTab tab = await console.OpenAsync();
 
         await tab.FollowAsync("Services", "clock", "GUI");
 
-        const string Corner = "canvas => [...canvas.getContext('2d').getImageData(8, 8, 1, 1).data]";
+        const string Corner = "canvas => [...canvas.getContext('2d').getImageData(canvas.width - 8, canvas.height - 8, 1, 1).data]";
         ILocator screen = tab.Card("GUI").Locator("canvas");
         await Wait.Until("the clock's corner is red", async () => await screen.EvaluateAsync<int[]>(Corner) is [> 200, < 50, < 50, _]);
+
+        Task<string> entered = c.OkAsync("exec", "clock", "zenity", "--entry", "--title", "question");
+        await c.OkAsync("exec", "clock", "xdotool", "search", "--sync", "--onlyvisible", "--name", "question", "windowactivate", "--sync");
+        await tab.Page.Context.GrantPermissionsAsync(["clipboard-write"]);
+        await tab.Page.EvaluateAsync("navigator.clipboard.writeText('grün €')");
+        await screen.FocusAsync();
+        await tab.Page.Keyboard.PressAsync("Control+v");
+        await Wait.Until("the dialog has the text", async () =>
+        {
+            await tab.Page.Keyboard.PressAsync("Shift+Home");
+            return (await c.CtlAsync("exec", "clock", "xclip", "-o", "-t", "TARGETS")).Output.Contains("text/plain"); // GTK's selection
+        });
+        await tab.Page.Keyboard.PressAsync("Enter");
+        Assert.Equal("grün €\n", await entered);
         await tab.IsAccessibleAsync();
     }
 

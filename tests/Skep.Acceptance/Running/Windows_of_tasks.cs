@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.WebSockets;
 using Docker.Swarmkit.V1;
 using Skep.Acceptance.Harness;
+using Skep.Acceptance.Networks;
 
 namespace Skep.Acceptance.Running;
 
@@ -86,6 +87,24 @@ public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNode
         browser.Kill();
         await NothingIsLeftAsync(c, directory);
         Directory.Delete(directory, recursive: true);
+    }
+
+    [Fact]
+    public async Task Of_OpenGL_programs_and_Firefox_come_from_another_node()
+    {
+        // The LAN has no route out.
+        await using LanCluster lan = await LanCluster.StartAsync(2);
+        await using UserScreen screen = await UserScreen.StartAsync();
+        string[] run = ["run", "--no-nxagent", "--runtime", "process", lan[2].Only];
+
+        using Process gears = Gui(lan.Skep, screen, [.. run, "glxgears"]);
+        await Wait.Until("the green gear is drawn", async () => (await screen.PictureAsync()).Chunk(3).Any(p => p is [< 80, > 150, < 30]));
+        gears.Kill();
+        using Process firefox = Gui(lan.Skep, screen, [.. run, "firefox-esr", "--offline", "about:blank"]);
+        await screen.WindowAsync("Mozilla Firefox");
+
+        firefox.Kill();
+        await NothingIsLeftAsync(lan.Skep, "firefox-esr");
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+import { shareClipboard } from "../../viewer/clipboard";
 import { connection } from "../api/client";
 import { GUI_LABEL } from "../editor/spec";
 import type { Libraries } from "../libraries/load";
@@ -56,6 +57,7 @@ function openScreen(taskId: string, { Viewer }: Libraries["screen"], element: HT
   };
   const viewer = new Viewer(element, socket as unknown as WebSocket);
   viewer.resizeSession = viewer.scaleViewport = true;
+  shareClipboard(viewer, element);
   viewer.addEventListener("connect", () => viewer.focus());
   return () => socket.close();
 }

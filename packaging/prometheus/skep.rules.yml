@@ -95,3 +95,10 @@ groups:
         for: 5m
         labels: { severity: ticket }
         annotations: { summary: "Broker {{ $labels.instance }} has less than 15% of its disk free." }
+  - name: skep-routes
+    rules:
+      - alert: SkepRouteFailing
+        expr: sum by (service) (rate(skep_router_errors_total[5m])) / sum by (service) (rate(skep_router_requests_total[5m])) > 0.1
+        for: 2m
+        labels: { severity: page }
+        annotations: { summary: "More than 10% of the requests to {{ $labels.service }} fail; see swarmctl service why." }

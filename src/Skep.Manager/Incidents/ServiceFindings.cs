@@ -24,6 +24,11 @@ internal static class ServiceFindings
 
     private static Finding? Of(ServiceDigest service, WhySnapshot cluster)
     {
+        if (service.State == RowState.Updating && service.Service.AwaitsPromotion()
+            && service.Count.RunningTasks > service.Count.DesiredTasks)
+        {
+            return null;
+        }
         TimeSpan? delay = service.State switch
         {
             RowState.Paused or RowState.Unstable => TimeSpan.Zero,
@@ -45,10 +50,12 @@ internal static class ServiceFindings
     }
 
     private static Finding? OfRollback(Service service, WhySnapshot cluster) =>
-        Updater.IsRollback(service) && cluster.RevisionsOf(service) is { RollbackCause: { } failed } revisions
-        && cluster.Now - revisions.All[0].CreatedAt.ToDateTimeOffset() < RollbackNotice
+        service.PreviousSpec is not null && service.Meta.UpdatedAt?.ToDateTimeOffset() > cluster.Now - RollbackNotice
+        && cluster.RevisionsOf(service).RolledBackSince(cluster.Now - RollbackNotice) is { } failed
             ? new(Finding.Service, service.Id, TimeSpan.Zero, () => Text(
-                service, $"Revision {failed.Number} was rolled back: {failed.Message}", "Correct the change, and deploy it again."))
+                service,
+                $"Revision {failed.Number} was rolled back: {failed.Message.Split("rolled back: ")[^1]}",
+                "Correct the change, and deploy it again."))
             : null;
 
     private static Incident Describe(ServiceDigest service, WhySnapshot cluster)

@@ -29,8 +29,23 @@ internal sealed partial class CanarySupervisor(
             else if (Canaries.PhaseOf(seen.Canary, seen.Service) == Phase.Ended
                 && !seen.Tasks.Any(t => t.DesiredState < TaskState.Remove && seen.Canary?.Slots.Contains(t.Slot) == true))
             {
-                await TryWriteAsync(seen, tx => Canaries.Stored.Remove(tx, id), ct);
+                await RetireAsync(seen, ct);
             }
+        }
+    }
+
+    // The baseline outlives rejected canaries while their errors are in the traffic. A retry would otherwise take those for normal.
+    private async Task RetireAsync(ServiceSnapshot seen, CancellationToken ct)
+    {
+        if (seen is not { Canary: { HasBaselineErrorRatio: true, Phase: not Phase.Promoted } canary, Service.Meta.UpdatedAt: { } changed }
+            || time.GetUtcNow() - changed.ToDateTimeOffset() > CanaryVerdict.TrafficMemory)
+        {
+            await TryWriteAsync(seen, tx => Canaries.Stored.Remove(tx, seen.ServiceId), ct);
+        }
+        else if (canary.Slots.Count > 0)
+        {
+            var baseline = new StoredCanary { Phase = Phase.Ended, BaselineErrorRatio = canary.BaselineErrorRatio };
+            await TryWriteAsync(seen, tx => Canaries.Stored.Put(tx, seen.ServiceId, baseline), ct);
         }
     }
 
@@ -38,7 +53,7 @@ internal sealed partial class CanarySupervisor(
     {
         ServiceTraffic? traffic = ServiceRoutes.MayHave(service.Spec) ? trafficOf(service.Id) : null;
         bool HasCanaryRun() => seen.Tasks.Any(t => canary.Slots.Contains(t.Slot) && t.Observed() >= TaskState.Running);
-        if (traffic is { IsComplete: true } or { Requests: > 0 }
+        if (traffic is { IsComplete: true } or { Requests: > 0 } && !canary.InheritsBaseline
             && (!canary.HasBaselineErrorRatio || (canary.BaselineErrorRatio != traffic.ErrorRatio && !HasCanaryRun())))
         {
             canary.BaselineErrorRatio = traffic.ErrorRatio;

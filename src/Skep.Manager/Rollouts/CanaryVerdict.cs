@@ -26,6 +26,9 @@ internal enum CanaryStep
 /// <param name="IsHealthy">Whether all canaries have run for the monitor period.</param>
 internal sealed record CanaryVerdict(CanaryStep Step, string Message, bool IsHealthy = false)
 {
+    /// <summary>How long a request can stay in the reported traffic.</summary>
+    public static readonly TimeSpan TrafficMemory = TimeSpan.FromSeconds(80);
+
     // Routers report every 10 s.
     private static readonly TimeSpan MinTrafficTime = TimeSpan.FromSeconds(20);
 
@@ -36,7 +39,8 @@ internal sealed record CanaryVerdict(CanaryStep Step, string Message, bool IsHea
         CanaryPolicy policy = SkepLabels.Of(service).Canaries!;
         var settings = UpdateSettings.Of(service.Spec, rollback: false);
         var started = canary.StartedAt.ToDateTimeOffset();
-        if (traffic is not null && ErrorRise(canary, service.Spec.Replicated.Replicas, traffic) is { } rise)
+        bool hasOldErrors = canary.InheritsBaseline && now < started + TrafficMemory;
+        if (traffic is not null && !hasOldErrors && ErrorRise(canary, service.Spec.Replicated.Replicas, traffic) is { } rise)
         {
             return new(CanaryStep.RollBack, $"update rolled back: {rise}");
         }
@@ -67,9 +71,13 @@ internal sealed record CanaryVerdict(CanaryStep Step, string Message, bool IsHea
         {
             return new(CanaryStep.Wait, UpdateMessages.CanariesStarting);
         }
+        if (running.Exists(t => traffic?.IsUnreachable(t.Id) == true))
+        {
+            return new(CanaryStep.Wait, $"{UpdateStates.CanaryPrefix}a router cannot reach a canary");
+        }
         string? awaited = policy.PromoteAfter is not { } after ? $"a promotion until {started + policy.Deadline:u}"
             : now < since + after ? $"the automatic promotion at {since + after:u}"
-            : traffic is not null && (!traffic.IsComplete || now < since + MinTrafficTime) ? "the routers to report errors"
+            : traffic is not null && (hasOldErrors || !traffic.IsComplete || now < since + MinTrafficTime) ? "the routers to report errors"
             : null;
         return new(awaited is null ? CanaryStep.Promote : CanaryStep.Wait, $"{UpdateStates.CanaryPrefix}healthy, awaiting {awaited}", true);
     }

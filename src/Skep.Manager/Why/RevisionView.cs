@@ -33,6 +33,10 @@ internal sealed class RevisionView
     public Revision? RollbackCause =>
         _stored is [var current, var failed, ..] && current.Author == ChangeAuthor.AutomaticRollback.Name ? failed : null;
 
+    /// <summary>The newest revision that was rolled back automatically after a time, or null.</summary>
+    public Revision? RolledBackSince(DateTimeOffset time) => _stored.Zip(_stored.Skip(1))
+        .FirstOrDefault(r => r.First.Author == ChangeAuthor.AutomaticRollback.Name && r.First.CreatedAt.ToDateTimeOffset() > time).Second;
+
     /// <summary>The newest revision with a task's spec; 0 if none is kept.</summary>
     public ulong NumberOf(SwarmTask task) =>
         _stored.FirstOrDefault(r => ServiceRevisions.IsSameTask(SpecOf(r)?.Task, task.Spec))?.Number ?? 0;

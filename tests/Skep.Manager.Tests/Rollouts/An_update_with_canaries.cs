@@ -127,6 +127,37 @@ public sealed class An_update_with_canaries
         Assert.Equal(images == "v1 v1 v1", c.Stacks.Warnings.Exists(static line => line.Contains("errors rose")));
     }
 
+    [Theory]
+    [InlineData(250, "v1 v1 v1")]
+    [InlineData(0, "v3 v3 v3")]
+    public void Is_not_judged_by_the_errors_of_the_canaries_before_it(int errors, string images)
+    {
+        var c = new RolloutCluster(Canary("1,promote-after=5s") + Label("skep.route", "shop.test:80"));
+        c.Update(Image("v2"), seconds: 5);
+        c.Traffic = new(1000, 250, IsComplete: true);
+        c.Run(11);
+
+        c.Update(Image("v3"), seconds: 60);
+        Assert.Equal("v1 v1 v1 v3", c.Images);
+        Assert.NotNull(Assert.Single(c.Incidents).EndedAt);
+        c.Traffic = new(1000, errors, IsComplete: true);
+        c.Run(40);
+
+        Assert.Equal(images, c.Images);
+    }
+
+    [Fact]
+    public void Is_not_promoted_while_a_router_cannot_reach_a_canary()
+    {
+        var c = new RolloutCluster(Canary("1,promote-after=5s") + Label("skep.route", "shop.test:80"));
+        c.Traffic = c.Traffic with { IsUnreachable = static _ => true };
+
+        c.Update(Image("v2"), seconds: 60);
+
+        Assert.Equal("v1 v1 v1 v2", c.Images);
+        Assert.Contains("a router cannot reach a canary", c.Why.Reasons[0].Summary);
+    }
+
     [Fact]
     public void Is_not_needed_for_a_restart_or_a_healthy_revision()
     {
@@ -136,7 +167,8 @@ public sealed class An_update_with_canaries
         c.Update(static s => (s.Task.ForceUpdate, s.Task.Container.PullOptions) = (1, new() { RegistryAuth = "new" }));
         c.Restore(1);
 
-        Assert.Equal("new", c.Service.Spec.Task.Container.PullOptions.RegistryAuth);        Assert.Equal("v1 v1 v1", c.Images);
+        Assert.Equal("new", c.Service.Spec.Task.Container.PullOptions.RegistryAuth);
+        Assert.Equal("v1 v1 v1", c.Images);
     }
 
     [Fact]

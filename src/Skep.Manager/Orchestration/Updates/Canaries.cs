@@ -68,6 +68,7 @@ internal static class Canaries
         }
         else
         {
+            canary.InheritsBaseline = canary.HasBaselineErrorRatio && canary.Phase != Phase.Promoted;
             (canary.Phase, canary.StartedAt) = (Phase.Testing, now);
             service.UpdateStatus = new() { State = State.Paused, StartedAt = now, Message = UpdateMessages.CanariesStarting };
         }

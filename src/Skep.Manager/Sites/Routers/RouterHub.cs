@@ -62,13 +62,12 @@ public sealed partial class RouterHub(
         if (_sums is not { } sums || Now - sums.At >= TimeSpan.FromSeconds(1))
         {
             (Node[] nodes, RoutingSettings settings) = store.Read(static view => (view.List<Node>().ToArray(), StoredSettings.Of(view)));
-            List<string> routers =
-            [
-                .. from n in nodes where RouterLabel.IsRouter(n) && RouterLabel.IsAllowed(n, settings) && !LostTasks.IsDown(n) select n.Id,
-            ];
-            _sums = sums = new(Now, Measure(streams => streams.Traffic.ByService(routers, Now)));
+            ILookup<bool, string> byDown =
+                nodes.Where(n => RouterLabel.IsRouter(n) && RouterLabel.IsAllowed(n, settings)).ToLookup(LostTasks.IsDown, n => n.Id);
+            HashSet<string> failing = [.. Connected.SelectMany(static r => r.Latest.FailingTasks).Select(static t => t.TaskId)];
+            _sums = sums = new(Now, failing, Measure(streams => streams.Traffic.ByService([.. byDown[false]], byDown.Contains(true), Now)));
         }
-        return sums.Of?.Invoke(serviceId) ?? new();
+        return (sums.Of?.Invoke(serviceId) ?? new()) with { IsUnreachable = sums.Failing.Contains };
     }
 
     /// <summary>Starts a router's stream, which the caller must <see cref="Close"/>.</summary>
@@ -269,5 +268,5 @@ public sealed partial class RouterHub(
         public bool IsStale { get; set; } = true;
     }
 
-    private sealed record TrafficSums(TimeSpan At, Func<string, ServiceTraffic>? Of);
+    private sealed record TrafficSums(TimeSpan At, HashSet<string> Failing, Func<string, ServiceTraffic>? Of);
 }

@@ -5,4 +5,7 @@ namespace Skep.Manager.Sites.Routers;
 internal sealed record ServiceTraffic(double Requests = 0, double Errors = 0, double PerSecond = 0, bool IsComplete = false)
 {
     public double ErrorRatio => Requests > 0 ? Errors / Requests : 0;
+
+    /// <summary>Whether a router cannot connect to the task with an ID.</summary>
+    public Func<string, bool> IsUnreachable { get; init; } = static _ => false;
 }

@@ -73,14 +73,16 @@ internal sealed class TrafficWindow
 
     /// <summary>The traffic by the ID of a service.</summary>
     /// <param name="routers">The IDs of the nodes that should report.</param>
-    public Func<string, ServiceTraffic> ByService(IReadOnlyCollection<string> routers, TimeSpan now)
+    /// <param name="isOneDown">Whether another router is down. It may be the one that gets all requests of a service.</param>
+    public Func<string, ServiceTraffic> ByService(IReadOnlyCollection<string> routers, bool isOneDown, TimeSpan now)
     {
         bool HasReported(string id) => _routers.GetValueOrDefault(id) is [_, .., var last] && now - last.ReportedAt < 2 * SlotLength;
         var none = new ServiceTraffic(IsComplete: routers.Count > 0 && routers.All(HasReported));
         Dictionary<string, ServiceTraffic> sums = [];
         foreach (List<Slot> slots in _routers.Values)
         {
-            double seconds = SecondsOf(slots, now);
+            // A router's first report after a pause can have the requests of a long time.
+            double seconds = Math.Max(SecondsOf(slots, now), Length.TotalSeconds / 2);
             foreach (((string serviceId, _), Counts counts) in slots.SelectMany(static slot => slot.Routes))
             {
                 ServiceTraffic sum = sums.GetValueOrDefault(serviceId, none);
@@ -92,7 +94,7 @@ internal sealed class TrafficWindow
                 };
             }
         }
-        return serviceId => sums.GetValueOrDefault(serviceId, none);
+        return serviceId => sums.GetValueOrDefault(serviceId, isOneDown ? new() : none);
     }
 
     // The time since a report was due counts as time without requests.

@@ -27,7 +27,8 @@ internal static class RoundBench
         fleet.Set(SchedulerCore.From(store.CaptureLists()).Fleet);
         fleet.TryJoin(static () => { });
         var books = new Books(
-            new(new() { Id = "bench", Ip = 0, Port = 0 }, true, false, static () => false), fleet, new Random(1), NullLogger.Instance);
+            new(new() { Id = "bench", Ip = 0, Port = 0 }, true, false, static () => false),
+            store, fleet, new Random(1), NullLogger.Instance);
         var master = new Master(books, store.CaptureLists());
         Framework[] all = [.. Enumerable.Range(0, frameworks).Select(i => Subscribe(master, $"team-{i % Teams}/part-{i / Teams % 4}"))];
         Client[] clients = [.. all.SelectMany(static f => f.Clients.Values)];

@@ -119,6 +119,7 @@ internal sealed class JsonToWire
                 {
                     JsonValueKind.True => 1,
                     JsonValueKind.False => 0,
+                    JsonValueKind.String when bool.TryParse(value.GetString(), out bool isTrue) => isTrue ? 1u : 0,
                     _ => throw Wrong(field.Name, "true or false"),
                 });
                 break;

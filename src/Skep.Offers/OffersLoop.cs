@@ -70,7 +70,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
             {
                 await _wakes.Reader.ReadAsync(ct);
             }
-            leading = new Leading(new Books(options(), fleet, new Random(), Logger), Time.GetTimestamp());
+            leading = new Leading(new Books(options(), store, fleet, new Random(), Logger), Time.GetTimestamp());
             SetTime(leading);
             (leading.Master, StoreSubscription subscription) = store.LoadAndSubscribe(stored => new Master(leading.Books, stored));
             using (subscription)

@@ -110,7 +110,8 @@ public static class ServiceDefaults
     }
 
     /// <summary>The time between the stop signal and killing a container of this spec.</summary>
-    public static TimeSpan StopGracePeriodOf(TaskSpec? spec) => TimeOf(spec?.Container?.StopGracePeriod, StopGracePeriod);
+    public static TimeSpan StopGracePeriodOf(TaskSpec? spec) =>
+        TimeOf(spec?.Container?.StopGracePeriod ?? ProcessRuntime.Of(spec)?.StopGracePeriod, StopGracePeriod);
 
     /// <summary>After which endings a task of this spec is started again.</summary>
     public static RestartPolicy.Types.RestartCondition RestartConditionOf(TaskSpec? spec) => spec?.Restart?.Condition ?? RestartCondition;

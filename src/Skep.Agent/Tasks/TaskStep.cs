@@ -58,12 +58,13 @@ internal static class TaskStep
                     return await ToAsync(TaskState.Ready, "prepared");
                 case TaskState.Starting:
                     await controller.StartAsync(ct);
+                    await (PortChecker.Of(task, controller, time)?.WatchAsync(ct) ?? Task.CompletedTask);
                     await ServeAsync();
                     return await ToAsync(TaskState.Running, "started");
                 case TaskState.Running:
                     // Needed only for a task that was started before the node's restart.
                     await ServeAsync();
-                    await controller.WaitAsync(ct);
+                    await (PortChecker.Of(task, controller, time)?.WatchAsync(ct) ?? controller.WaitAsync(ct));
                     return await ToAsync(TaskState.Complete, "finished");
             }
 

@@ -15,6 +15,12 @@ internal sealed record Decision(SwarmTask Task, Node? Node, TaskStatus Status, I
     /// <summary>Why the task waits, if a volume is the reason.</summary>
     public VolumeWait? Volume { get; init; }
 
+    /// <summary>The waiting task for which this one is stopped, or null.</summary>
+    public SwarmTask? PreemptedFor { get; private init; }
+
+    /// <summary>Stops a running task. The orchestrator then fills its slot with a pending one.</summary>
+    public static Decision Preempt(SwarmTask victim, SwarmTask waiting) => new(victim, null, victim.Status, []) { PreemptedFor = waiting };
+
     public static Decision Assign(SwarmTask task, Node node, IReadOnlyList<GenericResource> given) =>
         new(task, node, new() { State = TaskState.Assigned, Message = "scheduler assigned task to node" }, given);
 
@@ -53,6 +59,11 @@ internal sealed record Decision(SwarmTask Task, Node? Node, TaskStatus Status, I
         // The shallow copy shares lists, so changing a list requires a deep copy.
         bool listsChange = Given.Count > 0 || stored.AssignedGenericResources.Count > 0;
         SwarmTask changed = listsChange ? stored.Clone() : stored.SharingCopy();
+        if (PreemptedFor is not null)
+        {
+            changed.DesiredState = TaskState.Shutdown;
+            return changed;
+        }
         changed.Status = Status;
         changed.Status.Timestamp = now;
         if (Node is null)

@@ -1,4 +1,6 @@
 using Skep.Manager.Orchestration;
+using Skep.Manager.Scheduling.Contention;
+using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
 
 namespace Skep.Manager.Scheduling;
@@ -8,7 +10,7 @@ namespace Skep.Manager.Scheduling;
 /// Within a share, groups keep their order. Pure.
 /// </summary>
 internal sealed class FairPlacement(
-    Fleet fleet, Placer placer, VolumePlacement volumes, Successors successors, TaskBudget budget, DateTimeOffset now)
+    Fleet fleet, Placer placer, VolumePlacement volumes, Successors successors, ShareClaims claims, TaskBudget budget, DateTimeOffset now)
 {
     // A turn gives a share this fraction of the cluster, or one task. Each turn visits all nodes, so turns cannot be single tasks.
     private const double SharePerTurn = 0.005;
@@ -43,9 +45,39 @@ internal sealed class FairPlacement(
             if (!TakeTurn(group, isAlone: waitingRoles == 1))
             {
                 queue.Dequeue();
-                waitingRoles -= queue.Count == 0 ? 1 : 0;
+            }
+            if (queue.Count == 0)
+            {
+                claims.Claim(group.Role, LeftOf(group.Role), hasRivals: --waitingRoles > 0);
             }
             order.Give(place, group.Requested.Quantities.Times(group.Done - before));
+        }
+        claims.EndRound(now);
+        Left.ForEach(left => left.Tasks.RemoveAll(claims.IsNominated));
+        PlaceEssential();
+        Left.RemoveAll(static left => left.Tasks.Count == 0);
+    }
+
+    // Tasks beyond their share's own limit claim nothing.
+    private IEnumerable<(TaskRequirements, List<SwarmTask>)> LeftOf(string role) =>
+        from left in Left
+        where left.Shortage is not { IsKeptForOthers: false } && fleet.Roles.RoleOf(left.Requested.ServiceId) == role
+        select (left.Requested, left.Tasks);
+
+    // A claim never keeps a service without a task, a task away from its volume, or a start-first update waiting.
+    private void PlaceEssential()
+    {
+        foreach ((TaskRequirements requested, List<SwarmTask> tasks, _) in Left)
+        {
+            if (tasks is [var task, ..] && claims.Occupants.IsReplica(task)
+                && (requested.Volumes.Held.Count > 0 || fleet.NodesOf(task.ServiceId).Count == 0
+                    || Succession.Of(task) is { StopsFirst: false })
+                && claims.WhyHeld(fleet.Networks.Tie(requested)) is not null
+                && fleet.Roles.Shortage(fleet.Roles.RoleOf(task.ServiceId), requested.Quantities) is null)
+            {
+                _fitNowhere.Clear();
+                tasks.RemoveRange(0, Place(requested, [task]));
+            }
         }
     }
 

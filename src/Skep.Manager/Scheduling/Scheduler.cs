@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Threading.Channels;
+using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
@@ -24,8 +25,10 @@ internal sealed partial class Scheduler(
     public const int MaxInFlight = 2 * Orchestrator.MaxInFlight;
 
     private static readonly TimeSpan RetryDeferredAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryClaimsAfter = TimeSpan.FromSeconds(5);
 
     private readonly TaskWindow _window = new(maxInFlight, Docker.Swarmkit.V1.TaskState.Assigned);
+    private long _preempted;
 
     private TimeSpan Now => Time.GetElapsedTime(0);
 
@@ -42,6 +45,7 @@ internal sealed partial class Scheduler(
         using var meter = new Meter("Skep");
         meter.CreateObservableGauge(
             "skep.volumes.waiting_tasks", () => core.WaitingForVolumes, description: "Tasks waiting for the node that holds their volume");
+        meter.CreateObservableCounter("skep.shares.preempted_tasks", () => _preempted, description: "Tasks stopped for another share");
         using (subscription)
         {
             shared.Set(core.Fleet);
@@ -70,7 +74,10 @@ internal sealed partial class Scheduler(
         Debounce debounce,
         CancellationToken ct)
     {
-        TimeSpan? retryAt = core is { HasDeferred: true, Waiting: > 0 } ? Now + RetryDeferredAfter : null;
+        TimeSpan? retryAt = core.Waiting == 0 ? null
+            : core.HasDeferred ? Now + RetryDeferredAfter
+            : core.HasOpenClaims ? Now + RetryClaimsAfter
+            : null;
         while (true)
         {
             TimeSpan began = Now;
@@ -198,6 +205,11 @@ internal sealed partial class Scheduler(
             // The change that made them stale is still in the queue.
             debounce.Touch();
         }
+        foreach (Decision decision in decisions.Where(d => d.PreemptedFor is not null && !stale.Contains(d)))
+        {
+            _preempted++;
+            LogPreempted(Logger, ObjectNames.ServiceAndSlot(decision.Task), ObjectNames.ServiceAndSlot(decision.PreemptedFor!));
+        }
         forVolumes.ForEach(d => LogWaitsForVolume(Logger, ObjectNames.ServiceAndSlot(d.Task), d.Volume!.Summary, d.Volume.Advice));
         LogRound(Logger, decisions.Count, stale.Count, decidingMs);
     }
@@ -207,6 +219,9 @@ internal sealed partial class Scheduler(
         Level = LogLevel.Debug,
         Message = "Scheduler wrote {Count} decisions made in {DecidingMs} ms; {Stale} were stale and will be retried")]
     private static partial void LogRound(ILogger logger, int count, int stale, double decidingMs);
+
+    [LoggerMessage(EventId = 1112, Level = LogLevel.Warning, Message = "Task {Task} is preempted for task {Waiting} of another share")]
+    private static partial void LogPreempted(ILogger logger, string task, string waiting);
 
     [LoggerMessage(EventId = 1120, Level = LogLevel.Warning, Message = "Task {Task} waits: {Reason}. {Advice}")]
     private static partial void LogWaitsForVolume(ILogger logger, string task, string reason, string advice);

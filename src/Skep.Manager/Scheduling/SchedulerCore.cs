@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Scheduling.Contention;
 using Skep.Manager.Shares;
 using Skep.Scheduling;
 using Skep.Specs;
@@ -20,11 +21,13 @@ internal sealed class SchedulerCore
     private readonly FailureLog _failures = new();
     private readonly Placer _placer;
     private readonly Successors _successors;
+    private readonly ShareClaims _claims;
 
     public SchedulerCore()
     {
         _placer = new(Fleet, _failures);
         _successors = new(Fleet, _placer);
+        _claims = new(Fleet, _successors);
     }
 
     /// <summary>The nodes and their tasks.</summary>
@@ -38,6 +41,9 @@ internal sealed class SchedulerCore
 
     /// <summary>Whether the last round left tasks pending for lack of budget.</summary>
     public bool HasDeferred { get; private set; }
+
+    /// <inheritdoc cref="ShareClaims.AreOpen"/>
+    public bool HasOpenClaims => _claims.AreOpen;
 
     /// <summary>The number of pending tasks.</summary>
     public int Waiting => _unassigned.Count + _preassigned.Count;
@@ -87,14 +93,21 @@ internal sealed class SchedulerCore
             _successors.WithoutPredecessor(task, () => DecidePreassigned(task, decisions, bound));
         }
         Volumes.BeginRound(_unassigned.Values);
-        var placement = new FairPlacement(Fleet, _placer, Volumes, _successors, budget, now);
+        foreach (Placed nominated in _claims.BeginRound(_unassigned, now))
+        {
+            if (Volumes.Concerns(nominated.Task))
+            {
+                Volumes.Claim(nominated.Task, Fleet[nominated.Number].Node);
+            }
+            Assign(nominated, decisions);
+        }
+        var placement = new FairPlacement(Fleet, _placer, Volumes, _successors, _claims, budget, now);
         placement.Run(Groups(decisions));
         _successors.PlaceLeft(placement, now);
-        foreach (Placed p in placement.Placed)
-        {
-            _unassigned.Remove(p.Task.Id);
-            decisions.Add(Decision.Assign(p.Task, Fleet[p.Number].Node, p.Given));
-        }
+        placement.Placed.ForEach(placed => Assign(placed, decisions));
+        decisions.AddRange(_claims.Preemptions);
+        Explain(_unassigned.Values.Where(_claims.IsNominated), ShareClaims.NominatedStatus, decisions);
+
         int forVolumes = 0;
         var reasons = new Dictionary<SpecKey, string>();
         foreach ((TaskRequirements untied, List<SwarmTask> tasks, RoleShortage? shortage) in placement.Left)
@@ -102,7 +115,8 @@ internal sealed class SchedulerCore
             TaskRequirements requested = Fleet.Networks.Tie(untied);
             VolumeWait? volume = shortage is null ? VolumeWait.Of(requested, StateOf) : null;
             forVolumes += volume is null ? 0 : tasks.Count;
-            Explain(tasks, shortage?.Status ?? volume?.Status ?? WhyNoNode(requested, tasks[0], reasons), decisions, volume);
+            string why = shortage?.Status ?? volume?.Status ?? _claims.WhyHeld(requested) ?? WhyNoNode(requested, tasks[0], reasons);
+            Explain(tasks, why, decisions, volume);
         }
         WaitingForVolumes = forVolumes;
         Explain(placement.Deferred.SelectMany(static d => d.Tasks), why: "", decisions);
@@ -121,6 +135,11 @@ internal sealed class SchedulerCore
     /// <summary>Reverts a decision that was not written: the task is pending again.</summary>
     public void TakeBack(Decision decision)
     {
+        if (decision.PreemptedFor is not null)
+        {
+            _claims.Occupants.Preempted.Remove(decision.Task.Id);
+            return;
+        }
         Fleet.Remove(decision.Task.Id);
         Fleet.Networks.Release(decision.Task.Id);
         Enqueue(decision.Task);
@@ -130,9 +149,16 @@ internal sealed class SchedulerCore
     public bool Forget(string taskId)
     {
         _successors.Forget(taskId);
+        _claims.Occupants.Forget(taskId);
         Fleet.Networks.Release(taskId);
         bool waited = _unassigned.Remove(taskId) | _preassigned.Remove(taskId);
         return Fleet.Remove(taskId) || waited;
+    }
+
+    private void Assign(Placed placed, List<Decision> decisions)
+    {
+        _unassigned.Remove(placed.Task.Id);
+        decisions.Add(Decision.Assign(placed.Task, Fleet[placed.Number].Node, placed.Given));
     }
 
     private bool Apply(StoreChange change, DateTimeOffset now)
@@ -152,6 +178,7 @@ internal sealed class SchedulerCore
                 Fleet.Networks.RemoveNetwork(network.Id);
                 return false;
             case Service service:
+                _claims.Occupants.PutService(service, isRemoved);
                 return Fleet.Roles.SetRoleOf(service.Id, isRemoved ? RolePaths.None : SkepLabels.Of(service).Share)
                     | Volumes.PutService(service.Id, isRemoved ? null : service);
             case Resource resource when StoredVolumes.Kind.Read(resource) is (_, StoredVolume volume):
@@ -175,7 +202,7 @@ internal sealed class SchedulerCore
         _successors.Note(task);
         Fleet.Networks.Put(task);
         TaskState state = task.Status?.State ?? TaskState.New;
-        if (state < TaskState.Pending)
+        if (state < TaskState.Pending && !NodeState.Holds(task))
         {
             return false;
         }
@@ -194,6 +221,7 @@ internal sealed class SchedulerCore
             _unassigned.Remove(task.Id);
             _preassigned.Remove(task.Id);
             Fleet.Put(task);
+            _claims.Occupants.Put(task);
             // A task that is no longer wanted stops counting toward the maximum replicas per node.
             return old is not null && NodeState.IsActive(old) != NodeState.IsActive(task);
         }
@@ -261,7 +289,7 @@ internal sealed class SchedulerCore
     private IEnumerable<List<SwarmTask>> Groups(List<Decision> decisions)
     {
         var groups = new Dictionary<(SpecKey Key, TaskSpec? Spec, string? Alone), List<SwarmTask>>();
-        foreach (SwarmTask task in _unassigned.Values)
+        foreach (SwarmTask task in _unassigned.Values.Where(t => !_claims.IsNominated(t)))
         {
             if (!NodeState.IsActive(task))
             {

@@ -12,6 +12,9 @@ internal sealed class Successors(Fleet fleet, Placer placer)
 {
     private readonly Dictionary<string, (string Id, bool IsLimited)> _predecessors = new(StringComparer.Ordinal);
 
+    /// <summary>The IDs of the successors, by that of their predecessor.</summary>
+    public ILookup<string, string> ByPredecessor() => _predecessors.ToLookup(static p => p.Value.Id, static p => p.Key);
+
     /// <summary>Records a task's current state.</summary>
     public void Note(SwarmTask task)
     {

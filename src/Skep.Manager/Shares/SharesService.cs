@@ -35,6 +35,7 @@ public sealed class SharesService(ClusterStore store, Func<RoleLedger> ledger) :
         {
             setting = StoredShares.Find(tx, request.Name);
             setting.Weight = request.Weight ?? setting.Weight;
+            setting.Preempts = request.Preempts ?? setting.Preempts;
             setting.LimitNanoCpus = request.LimitNanoCpus == -1 ? null : request.LimitNanoCpus ?? setting.LimitNanoCpus;
             setting.LimitMemoryBytes = request.LimitMemoryBytes == -1 ? null : request.LimitMemoryBytes ?? setting.LimitMemoryBytes;
             setting.KeepNanoCpus = request.KeepNanoCpus ?? setting.KeepNanoCpus;

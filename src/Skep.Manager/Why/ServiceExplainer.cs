@@ -65,6 +65,11 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         };
         explanation.Reasons.Add(ServiceWideReasons(service, count));
         explanation.Reasons.Add(Summed(shown, isSample: troubled.Count > MaxTasks).Take(MaxReasons));
+        if (shown.SelectMany(static t => t.Reasons).SelectMany(static r => r.Filters).Any(static f => f.Filter == "resources")
+            && cluster.HolderFor(service) is { } holder)
+        {
+            explanation.Reasons.Add(holder);
+        }
         explanation.Reasons.Add(LeftBehind(service).Take(MaxReasons));
         explanation.Reasons.Add(ServiceWarnings.OfInactiveLabels(service).Select(warning => new Reason
         {
@@ -279,6 +284,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
                 var check = new DirtyCheck(service);
                 int done = cluster.TasksOf(service.Id)
                     .Where(t => t.IsWanted() && TaskExplainer.IsAsDesired(t) && !cluster.IsLost(t) && !check.IsDirty(t, cluster.NodeOf(t)))
+                    .Where(t => !cluster.IsCanary(t))
                     .DistinctBy(cluster.KeyOf)
                     .Count();
                 return new()

@@ -318,6 +318,10 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     // Computing the reason visits every node, and the tasks of a service usually have the same requirements.
     private Reason Unplaced(SwarmTask task)
     {
+        if (ShareExplainer.OfClaim(task) is { } claim)
+        {
+            return claim;
+        }
         if (task.NodeId.Length > 0)
         {
             return Unplaced(task, [.. cluster.States.Where(s => s.Node.Id == task.NodeId)]);

@@ -4,6 +4,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Updates;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
+using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;
@@ -41,6 +42,9 @@ internal sealed class WhySnapshot(
     /// <summary>Why a task's share cannot admit it; null if it can, or if no scheduler runs here.</summary>
     public RoleShortage? ShortageOf(TaskRequirements task) =>
         fleet.TryRead(f => f.Roles.Shortage(f.Roles.RoleOf(task.ServiceId), task.Quantities));
+
+    /// <inheritdoc cref="ShareExplainer.OfHolder"/>
+    public Reason? HolderFor(Service service) => fleet.TryRead(f => ShareExplainer.OfHolder(f.Roles, TaskRequirements.Of(service)));
 
     /// <summary>Requirements with the kinds of node that their networks are in use on, if a scheduler runs here.</summary>
     public TaskRequirements Tie(TaskRequirements task) =>

@@ -40,7 +40,7 @@ internal sealed class NameOwner
     public static NameOwner? Of(EndpointEntry entry) => entry switch
     {
         { Service: { } s } => new(s.NetworkId, s.ServiceId, [s.Name, .. s.Aliases], s.VirtualIps) { IsService = true },
-        { Task: { } t } => new(t.NetworkId, t.ServiceId, [t.Name], t.Addresses) { IsServingTask = t.Serving },
+        { Task: { } t } => new(t.NetworkId, t.ServiceId, [t.Name, .. t.Aliases], t.Addresses) { IsServingTask = t.Serving },
         _ => null,
     };
 

@@ -5,6 +5,7 @@ using Skep.Mesos;
 using Skep.Mesos.Scheduler;
 using Skep.Offers.Allocation;
 using Skep.Offers.Holdings;
+using Skep.Store;
 using Skep.V1;
 
 namespace Skep.Offers.Core;
@@ -17,9 +18,12 @@ namespace Skep.Offers.Core;
 internal sealed record MasterOptions(MasterInfo Info, bool IsServed, bool AllowsRoot, Func<bool> RequiresLogin);
 
 /// <summary>The state that the parts of the master share.</summary>
-internal sealed class Books(MasterOptions options, SharedFleet fleet, Random random, ILogger logger)
+internal sealed class Books(MasterOptions options, ClusterStore store, SharedFleet fleet, Random random, ILogger logger)
 {
     public MasterOptions Options => options;
+
+    /// <summary>For reads; changes go through <see cref="Writes"/>.</summary>
+    public ClusterStore Store => store;
 
     public SharedFleet Fleet => fleet;
 

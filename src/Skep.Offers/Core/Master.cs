@@ -3,6 +3,7 @@ using Skep.Api;
 using Skep.Manager.Shares;
 using Skep.Mesos.Operators;
 using Skep.Mesos.Scheduler;
+using Skep.Offers.Launching;
 using Skep.Offers.Tasks;
 using Skep.Specs;
 using Skep.Store;
@@ -242,6 +243,10 @@ internal sealed class Master
         }
         else if (call.AgentId is null || call.AgentId.Value == task.Record.Stored.NodeId)
         {
+            if (TaskSpecs.GraceOf(call.KillPolicy) is { } grace)
+            {
+                _tasks.SetGrace(task, grace);
+            }
             _tasks.End(task, Ending.Killed);
         }
     }

@@ -8,6 +8,8 @@ using Skep.Offers.Holdings;
 using Skep.Offers.Launching;
 using Skep.Offers.Tasks;
 using Skep.Scheduling;
+using Skep.Specs;
+using Skep.Specs.Labels;
 
 namespace Skep.Offers.Core;
 
@@ -41,7 +43,8 @@ internal sealed class OfferCalls(Books books, TaskKeeper tasks, Reservations res
             Drop(framework, call, fault);
             return;
         }
-        var launcher = new Launcher(framework.Info.User, caller.MayReachHost, books.Options.AllowsRoot, books.HostNetwork);
+        var launcher = new Launcher(
+            framework.Info, caller.Person, caller.MayReachHost, books.Options.AllowsRoot, books.HostNetwork, books.Store);
         var accepted = new Accepted(framework, offers[0].Client, books.Nodes[offers[0].Agent.Id], launcher) { Left = Sum(offers) };
         foreach (Operation operation in call.Operations)
         {
@@ -161,7 +164,10 @@ internal sealed class OfferCalls(Books books, TaskKeeper tasks, Reservations res
         SwarmTask task = fault is null ? TaskSpecs.Translate(info, resources, launcher) : throw new LaunchRefusedException(fault);
         (task.Id, task.NodeId, task.Slot) = (Ids.New(books.Random), node.Agent.Id, framework.LastSlot + 1);
         task.DesiredState = TaskState.Running;
-        task.Status = new() { State = TaskState.Assigned, Message = "launched by its framework", Timestamp = books.Now.ToTimestamp() };
+
+        // The allocator assigns a task that needs addresses.
+        TaskState first = task.Networks.Any(static n => OverlayNetworks.Is(n.Network)) ? TaskState.New : TaskState.Assigned;
+        task.Status = new() { State = first, Message = "launched by its framework", Timestamp = books.Now.ToTimestamp() };
         if (resources.Unreserved.Quantities.Gpus is > 0 and long gpus)
         {
             task.Spec.Resources.Reservations.Generic.Add(
@@ -187,12 +193,17 @@ internal sealed class OfferCalls(Books books, TaskKeeper tasks, Reservations res
             return new(
                 "the offer was rescinded: its resources are no longer free", StatusReason.ReasonInvalidOffers, RunState.TaskDropped);
         }
-        var asked = TaskRequirements.Of(task.Stored);
+        if (FrameworkTasks.CheckOf(task.Stored) is not null && LabelLevel.Of(state.Node) <= LabelLevel.Initial)
+        {
+            return new($"{node.Facts.Hostname} runs only health checks of the type COMMAND: HTTP and TCP need a node of Skep 0.3 or later");
+        }
+        TaskRequirements asked = fleet.Networks.Tie(TaskRequirements.Of(task.Stored));
         if (Feasibility.FirstFailure(asked, state, FeasibilityFilters.NodeOnly) is not FeasibilityFilters.None and var failure)
         {
             return new(
-                $"{node.Facts.Hostname} cannot run it: {NoSuitableNode.Of(failure)}. The attributes skep.containers and skep.processes "
-                + "of an offer show what its node can run",
+                $"{node.Facts.Hostname} cannot run it: {NoSuitableNode.Of(failure)}. " + (failure == FeasibilityFilters.HostOptions
+                    ? $"Start its swarmd with {AllowedHostAccess.Flag} {AllowedHostAccess.Format(SkepLabels.Of(task.Stored).HostAccess)}"
+                    : "The attributes skep.containers and skep.processes of an offer show what its node can run"),
                 StatusReason.ReasonContainerLaunchFailed,
                 RunState.TaskFailed);
         }

@@ -80,6 +80,9 @@ internal sealed class TaskKeeper(Books books)
         }
     }
 
+    /// <summary>Replaces the grace period of a task, which may be stopping already.</summary>
+    public void SetGrace(LiveTask task, TimeSpan grace) => Write(task, stored => TaskRecord.WithGrace(stored, grace));
+
     /// <summary>Records that the framework knows of a task's end, or never will.</summary>
     public void Retire(LiveTask task)
     {

@@ -5,14 +5,14 @@ using Skep.Api;
 using Skep.Mesos;
 using Skep.Offers.Holdings;
 using Skep.Specs;
-using Mode = Skep.Mesos.DockerInfo.Types.Network;
+using Skep.Specs.Labels;
 
 namespace Skep.Offers.Launching;
 
 /// <summary>Translates a task with an image to a container.</summary>
 internal static class ContainerSpecs
 {
-    private const double MaxCheckSeconds = 24 * 3600;
+    private const string Sandbox = FrameworkTasks.Sandbox;
 
     /// <exception cref="LaunchRefusedException">Skep cannot run the container, or must not.</exception>
     public static void Fill(SwarmTask task, TaskInfo info, PortSet ports, Launcher launcher)
@@ -28,18 +28,13 @@ internal static class ContainerSpecs
         {
             throw new LaunchRefusedException($"frameworks cannot use the cluster's images ({ClusterImage.Domain}): use a registry");
         }
-        if (docker.Privileged)
-        {
-            throw new LaunchRefusedException("Skep does not run privileged containers: add capabilities with the parameter cap-add");
-        }
         ContainerSpec container = task.Spec.Container = new()
         {
             Image = docker.Image,
-            Env = { TaskSpecs.EnvironmentOf(info.Command) },
+            Env = { TaskSpecs.EnvironmentOf(info, launcher, $"MESOS_SANDBOX={Sandbox}", "MESOS_CONTAINER_NAME={{.Task.Name}}") },
             User = info.Command.User,
             Hostname = TaskSpecs.Literal(info.Container.Hostname),
             Mounts = { info.Container.Volumes.Select(MountOf) },
-            Healthcheck = HealthOf(info.HealthCheck),
             StopGracePeriod = TaskSpecs.GraceOf(info, usualSeconds: 5),
         };
         if (info.Command.Shell || (!isDocker && info.Command.HasValue))
@@ -50,57 +45,51 @@ internal static class ContainerSpecs
         {
             container.Args.Add(info.Command.Value.Length > 0 ? info.Command.Arguments.Prepend(info.Command.Value) : info.Command.Arguments);
         }
-        foreach (Pair parameter in docker.Parameters)
-        {
-            Apply(container, parameter);
-        }
-        CheckPermissions(container, launcher);
-        Connect(task, docker, ports, launcher);
+
+        var spec = new ServiceSpec { Annotations = new() { Name = "task" }, Task = new() { Container = container }, Replicated = new() };
+        HostOptions.SetPrivileged(spec, docker.Privileged);
+        var networks = new ContainerNetworks(info.Container, docker);
+        DockerParameters.Apply(spec, networks, docker.Parameters);
+        networks.Connect(task, ports, launcher);
+
+        // HOST is Mesos's default, and needs no permission.
+        spec.Task.Networks.Add(task.Spec.Networks.Where(n => n.Target != launcher.HostNetwork?.Id));
+        CheckPermissions(spec, launcher);
+        launcher.Admit(spec);
+
+        (task.ServiceAnnotations, task.LogDriver) = (spec.Annotations, spec.Task.LogDriver);
+        task.SpecVersion = spec.Annotations.Labels.Count > 0 ? LabelLevel.Record(0, SkepLabels.Level) : null;
+        AddSandbox(container, info.Command);
     }
 
-    private static void Apply(ContainerSpec container, Pair parameter)
+    private static void AddSandbox(ContainerSpec container, CommandInfo command)
     {
-        string[] pair = parameter.Value.Split('=', 2);
-        switch (parameter.Key)
+        if (!container.Mounts.Any(static m => $"{Sandbox}/".StartsWith($"{m.Target.TrimEnd('/')}/", StringComparison.Ordinal)))
         {
-            case "env" when pair is [{ Length: > 0 } name, var value]:
-                container.Env.Add($"{name}={TaskSpecs.Literal(value)}");
-                break;
-            case "label" when pair[0].Length > 0:
-                container.Labels[pair[0]] = pair.ElementAtOrDefault(1) ?? "";
-                break;
-            case "user":
-                container.User = parameter.Value;
-                break;
-            case "hostname":
-                container.Hostname = TaskSpecs.Literal(parameter.Value);
-                break;
-            case "workdir":
-                container.Dir = parameter.Value;
-                break;
-            case "cap-add":
-                container.CapabilityAdd.Add(parameter.Value);
-                break;
-            case "cap-drop":
-                container.CapabilityDrop.Add(parameter.Value);
-                break;
-            default:
-                throw new LaunchRefusedException(
-                    $"Skep does not accept the parameter '{UserText.Short(parameter.Key)}' in this form: expected env (NAME=VALUE), label, "
-                    + "user, hostname, workdir, cap-add or cap-drop");
+            container.Mounts.Add(new Mount { Type = Mount.Types.Type.Volume, Target = Sandbox });
         }
+        if (command.Uris.Count > 0 && container.Command.Count == 0)
+        {
+            throw new LaunchRefusedException(
+                "uris cannot be fetched before the image's own entrypoint: set command.shell, or the parameter entrypoint");
+        }
+        string[] whole = [.. Fetcher.PrefixFor(command), .. container.Command];
+        container.Command.Clear();
+        container.Command.Add(whole);
     }
 
     // Only a number proves that a user is not root: an image can give any name the id 0.
-    private static void CheckPermissions(ContainerSpec container, Launcher launcher)
+    private static void CheckPermissions(ServiceSpec spec, Launcher launcher)
     {
+        ContainerSpec container = spec.Task.Container;
         if (!int.TryParse(container.User.Split(':')[0], NumberStyles.None, CultureInfo.InvariantCulture, out int id) || id == 0)
         {
             launcher.RequireRoot("a container that may run as root", "set command.user to a number other than 0");
         }
-        if (container.Mounts.Count + container.CapabilityAdd.Count > 0)
+        if (container.Mounts.Any(static m => m.Type != Mount.Types.Type.Tmpfs) || container.CapabilityAdd.Count > 0
+            || SkepLabels.Requested(spec).HostAccess != HostAccess.None)
         {
-            const string What = "a container with volumes or added capabilities";
+            const string What = "a container that is privileged, or has volumes, devices, security options or added capabilities,";
             launcher.RequireHost(What, "leave them out");
             launcher.RequireRoot(What, "leave them out");
         }
@@ -109,12 +98,12 @@ internal static class ContainerSpecs
     private static Mount MountOf(ContainerVolume volume)
     {
         var mount = new Mount { Target = TaskSpecs.Literal(volume.ContainerPath), Readonly = volume.Mode == ContainerVolume.Types.Mode.Ro };
-        string path = volume.Source?.HostPath?.Path ?? volume.HostPath;
+        string path = volume.Source?.DockerVolume?.Name ?? volume.Source?.HostPath?.Path ?? volume.HostPath;
         if (!volume.ContainerPath.StartsWith('/') || (volume.Source?.DockerVolume is null && !path.StartsWith('/')))
         {
             throw new LaunchRefusedException("a volume needs an absolute container_path, and an absolute host path or a Docker volume");
         }
-        if (volume.Source?.DockerVolume is { } named)
+        if (volume.Source?.DockerVolume is { } named && !path.StartsWith('/'))
         {
             (mount.Type, mount.Source) = (Mount.Types.Type.Volume, TaskSpecs.Literal(named.Name));
             mount.VolumeOptions = named.Driver.Length > 0 ? new() { DriverConfig = new() { Name = named.Driver } } : null;
@@ -125,57 +114,4 @@ internal static class ContainerSpecs
         }
         return mount;
     }
-
-    private static HealthConfig? HealthOf(HealthCheck? check) => check switch
-    {
-        null => null,
-        { Command: null } or { Http: not null } or { Tcp: not null } =>
-            throw new LaunchRefusedException("Skep runs only health checks of the type COMMAND"),
-        _ => new()
-        {
-            Test = { TaskSpecs.ArgumentsOf(check.Command).Prepend("CMD") },
-            Interval = Time(check.IntervalSeconds),
-            Timeout = Time(check.TimeoutSeconds),
-            StartPeriod = Time(check.DelaySeconds) + Time(check.GracePeriodSeconds),
-            Retries = (int)Math.Min(check.ConsecutiveFailures, int.MaxValue),
-        },
-    };
-
-    private static Duration Time(double seconds) => seconds is >= 0 and <= MaxCheckSeconds
-        ? Duration.FromTimeSpan(TimeSpan.FromSeconds(seconds))
-        : throw new LaunchRefusedException($"its health_check has a time of {seconds} s: expected 0 to {MaxCheckSeconds}");
-
-    private static void Connect(SwarmTask task, DockerInfo docker, PortSet ports, Launcher launcher)
-    {
-        if (docker.Network == Mode.Bridge)
-        {
-            TaskSpecs.Publish(task, docker.PortMappings.Select(mapping => PortOf(mapping, ports)));
-            return;
-        }
-        if (docker.Network != Mode.Host || docker.PortMappings.Count > 0)
-        {
-            throw new LaunchRefusedException("expected the network HOST without port_mappings, or the network BRIDGE");
-        }
-        Network host = launcher.HostNetwork ?? throw new LaunchRefusedException("the cluster has no network 'host': use BRIDGE");
-        task.Spec.Networks.Add(new NetworkAttachmentConfig { Target = host.Id });
-        task.Networks.Add(new NetworkAttachment { Network = host });
-        TaskSpecs.Publish(task, TaskSpecs.OnHost(ports));
-    }
-
-    private static PortConfig PortOf(PortMapping mapping, PortSet ports) =>
-        mapping.HostPort > PortSet.LastPort || !ports.Contains(PortSet.Of([mapping.HostPort]))
-            ? throw new LaunchRefusedException($"the host_port {mapping.HostPort} is not among the task's ports {ports}")
-        : mapping.ContainerPort is 0 or > PortSet.LastPort
-            ? throw new LaunchRefusedException($"the container_port {mapping.ContainerPort} is not between 1 and {PortSet.LastPort}")
-        : new()
-        {
-            PublishedPort = mapping.HostPort,
-            TargetPort = mapping.ContainerPort,
-            Protocol = mapping.Protocol.ToLowerInvariant() switch
-            {
-                "" or "tcp" => PortConfig.Types.Protocol.Tcp,
-                "udp" => PortConfig.Types.Protocol.Udp,
-                _ => throw new LaunchRefusedException($"'{UserText.Short(mapping.Protocol)}' is not a valid protocol: expected tcp or udp"),
-            },
-        };
 }

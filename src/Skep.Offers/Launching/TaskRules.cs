@@ -35,13 +35,12 @@ internal static class TaskRules
         _ when task.AgentId.Value != agentId => $"it names the agent '{UserText.Short(task.AgentId.Value)}', but the offer is on {agentId}",
         { Executor: not null } => "Skep does not run custom executors: give the task a command instead",
         { Command: null } => "it has no command",
-        { Command.Uris.Count: > 0 } => "Skep does not fetch uris: use an image that has the files, or fetch them in the command",
         { KillPolicy.GracePeriod.Nanoseconds: < 0 } => "the grace period of its kill_policy is negative",
         { MaxCompletionTime.Nanoseconds: < 0 } => "its max_completion_time is negative",
         { Check: not null } => "Skep does not run checks: leave out `check`",
-        { Container.NetworkInfos: { } networks } when networks.Any(static n => n.Name.Length > 0) =>
-            "Skep does not attach tasks of frameworks to named networks: use the network HOST or BRIDGE",
-        { Container.LinuxInfo: not null } or { Container.RlimitInfo: not null } => "Skep supports neither linux_info nor rlimit_info",
+        { Container.LinuxInfo: { } linux } when linux.CalculateSize() > 0 =>
+            "Skep accepts only an empty linux_info: use the Docker parameters cap-add, cap-drop, security-opt and shm-size",
+        { Container.RlimitInfo: not null } => "Skep does not support rlimit_info: use the Docker parameter ulimit",
         _ => null,
     };
 }

@@ -29,6 +29,7 @@ internal static class TaskSpecs
         Quantities reserves = resources.Unreserved.Quantities;
         var task = new SwarmTask
         {
+            ServiceAnnotations = new(),
             Spec = new()
             {
                 Resources = new()
@@ -48,6 +49,7 @@ internal static class TaskSpecs
             task.Spec.Generic = ProcessRuntime.Pack(ProcessOf(info, launcher));
             Publish(task, OnHost(resources.Whole.Ports));
         }
+        HealthChecks.AddTo(task, info.HealthCheck);
         return task;
     }
 
@@ -67,7 +69,23 @@ internal static class TaskSpecs
     /// <summary>Agents expand Go's templates in some fields. This escapes a string, so that it stays literal.</summary>
     public static string Literal(string text) => text.Replace("{{", "{{\"{{\"}}", StringComparison.Ordinal);
 
-    public static IEnumerable<string> EnvironmentOf(CommandInfo command) => (command.Environment?.Variables_ ?? []).Select(static v =>
+    /// <summary>The task's own variables, and those that Mesos sets.</summary>
+    public static IEnumerable<string> EnvironmentOf(TaskInfo info, Launcher launcher, params IEnumerable<string> more)
+    {
+        List<string> own = [.. VariablesOf(info.Command)];
+        string[] added =
+        [
+            $"MESOS_FRAMEWORK_ID={Literal(launcher.Framework.Id.Value)}",
+            $"MESOS_EXECUTOR_ID={Literal(info.TaskId.Value)}",
+            $"MESOS_SLAVE_ID={info.AgentId.Value}",
+            .. more,
+        ];
+        return own.Concat(added.ExceptBy(own.Select(NameOf), NameOf));
+
+        static string NameOf(string variable) => variable.Split('=')[0];
+    }
+
+    private static IEnumerable<string> VariablesOf(CommandInfo command) => (command.Environment?.Variables_ ?? []).Select(static v =>
         v.Secret is not null ? throw new LaunchRefusedException($"Skep does not read the secret of the variable {UserText.Short(v.Name)}")
         : v.Name.Length == 0 || v.Name.Contains('=', StringComparison.Ordinal)
         ? throw new LaunchRefusedException($"'{UserText.Short(v.Name)}' is not a valid variable name")
@@ -79,25 +97,27 @@ internal static class TaskSpecs
         : command.Shell ? [Shell, "-c", command.Value]
         : [command.Value, .. command.Arguments.Skip(1)];
 
-    public static Duration GraceOf(TaskInfo info, int usualSeconds) => info.KillPolicy?.GracePeriod is { } grace
-        ? Duration.FromTimeSpan(TimeSpan.FromSeconds(Math.Min(grace.Nanoseconds / 1e9, MaxGraceSeconds)))
-        : new() { Seconds = usualSeconds };
+    public static Duration GraceOf(TaskInfo info, int usualSeconds) =>
+        Duration.FromTimeSpan(GraceOf(info.KillPolicy) ?? TimeSpan.FromSeconds(usualSeconds));
+
+    public static TimeSpan? GraceOf(KillPolicy? policy) =>
+        policy?.GracePeriod is { } grace ? TimeSpan.FromSeconds(Math.Clamp(grace.Nanoseconds / 1e9, 0, MaxGraceSeconds)) : null;
 
     private static ProcessSpec ProcessOf(TaskInfo info, Launcher launcher)
     {
-        if (info.HealthCheck is not null || info.Container is { Volumes.Count: > 0 })
+        if (info.Container is { } container && (container.Volumes.Count > 0 || container.NetworkInfos.Any(static n => n.Name.Length > 0)))
         {
-            throw new LaunchRefusedException("a task without an image can have neither a health_check nor volumes");
+            throw new LaunchRefusedException("a task without an image can have neither volumes nor named networks");
         }
-        string user = info.Command.User.Length > 0 ? info.Command.User : launcher.User;
+        string user = info.Command.User.Length > 0 ? info.Command.User : launcher.Framework.User;
         if (user is not ("" or Nobody))
         {
             launcher.RequireHost($"running as the host's user '{UserText.Short(user)}'", $"use the user '{Nobody}'");
         }
         return new()
         {
-            Command = { ArgumentsOf(info.Command) },
-            Env = { EnvironmentOf(info.Command) },
+            Command = { Fetcher.PrefixFor(info.Command), ArgumentsOf(info.Command) },
+            Env = { EnvironmentOf(info, launcher) },
             User = user == Nobody ? "" : user,
             Hostname = Literal(info.Container?.Hostname ?? ""),
             StopGracePeriod = GraceOf(info, usualSeconds: 3),

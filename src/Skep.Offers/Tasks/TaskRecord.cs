@@ -67,7 +67,7 @@ internal sealed record TaskRecord(SwarmTask Stored, TaskInfo Info, Bundle Resour
             Container = container,
             MaxCompletionTime = launched.MaxCompletionTime,
         };
-        task.ServiceAnnotations = new()
+        task.ServiceAnnotations = new(task.ServiceAnnotations)
         {
             Name = FrameworkTasks.NameFor(framework.Name),
             Labels =
@@ -107,6 +107,9 @@ internal sealed record TaskRecord(SwarmTask Stored, TaskInfo Info, Bundle Resour
 
     /// <summary>The task as it is to be stored once its framework knows that it has ended.</summary>
     public static SwarmTask Retired(SwarmTask task) => Stopped(task, RetiredLabel, "");
+
+    public static SwarmTask WithGrace(SwarmTask task, TimeSpan grace) =>
+        new(task) { ServiceAnnotations = { Labels = { [FrameworkTasks.GraceLabel] = $"{(long)grace.TotalMilliseconds}" } } };
 
     private static Ending EndingOf(SwarmTask task) =>
         task.ServiceAnnotations.Labels.TryGetValue(EndingLabel, out string? text) && Enum.TryParse(text, out Ending why)

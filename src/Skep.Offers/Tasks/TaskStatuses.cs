@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.Reflection;
+using Skep.Api;
 using Skep.Mesos;
 using static Skep.Mesos.RunState;
 using static Skep.Mesos.StatusReason;
@@ -71,14 +72,16 @@ internal static class TaskStatuses
                 : 0,
             ContainerStatus = new() { ContainerId = MesosId.Of(task.Stored.Id) },
         };
+        address = task.Stored.Networks.SelectMany(static n => n.Addresses).FirstOrDefault()?.Split('/')[0] ?? address;
         if (address.Length > 0)
         {
             status.ContainerStatus.NetworkInfos.Add(
                 new NetworkInfo { IpAddresses = { new NetworkInfo.Types.IpAddress { IpAddress_ = address } } });
         }
-        if (state == TaskRunning && task.Stored.Spec.Container?.Healthcheck is not null)
+        if (state == TaskRunning
+            && (task.Stored.Spec.Container?.Healthcheck is not null || FrameworkTasks.CheckOf(task.Stored) is not null))
         {
-            // A container with a health check runs only once that has passed.
+            // A task with a health check runs only once that has passed.
             status.Healthy = true;
         }
         if (state.IsEnd() || state == TaskUnreachable)
@@ -105,6 +108,8 @@ internal static class TaskStatuses
         _ when !HasRun(task.Stored) => (task.Stored.Status.Err, ReasonContainerLaunchFailed),
         _ when task.Stored.Status.Err.Contains("out of memory", StringComparison.Ordinal) =>
             (task.Stored.Status.Err, ReasonContainerLimitationMemory),
+        _ when task.Stored.Status is { Container.ExitCode: int code } status && status.Err == $"task: non-zero exit ({code})" =>
+            ($"Command exited with status {code}", null),
         _ => (task.Stored.Status.Err, null),
     };
 }

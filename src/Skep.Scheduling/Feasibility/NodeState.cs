@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 
 namespace Skep.Scheduling;
 
@@ -96,8 +97,11 @@ public sealed class NodeState
     };
 
     /// <summary>Whether a task holds resources on its node: it was assigned and has not ended.</summary>
-    public static bool Holds(SwarmTask task) =>
-        task.NodeId.Length > 0 && (task.Status?.State ?? TaskState.New) is > TaskState.Pending and <= TaskState.Running;
+    public static bool Holds(SwarmTask task) => task.NodeId.Length > 0 && (task.Status?.State ?? TaskState.New) switch
+    {
+        TaskState.New => FrameworkTasks.FrameworkOf(task) is not null, // it has accepted an offer, and awaits its addresses
+        var state => state is > TaskState.Pending and <= TaskState.Running,
+    };
 
     /// <summary>Whether a task counts when tasks are spread: it is wanted to run or to complete.</summary>
     public static bool IsActive(SwarmTask task) => task.DesiredState <= TaskState.Complete;

@@ -60,6 +60,9 @@ public sealed class Fleet
     /// <summary>Numbers of the nodes with active tasks of a service.</summary>
     public IReadOnlyCollection<int> NodesOf(string serviceId) => _nodesOfService.TryGetValue(serviceId, out HashSet<int>? set) ? set : [];
 
+    /// <summary>Whether a task counts on a node.</summary>
+    public bool Has(string taskId) => _homes.ContainsKey(taskId);
+
     /// <summary>Adds or updates a node.</summary>
     public void PutNode(Node node)
     {

@@ -13,6 +13,8 @@ public readonly record struct Quantities(long NanoCpus, long MemoryBytes, long D
     public static Quantities operator -(Quantities a, Quantities b) =>
         new(a.NanoCpus - b.NanoCpus, a.MemoryBytes - b.MemoryBytes, a.DiskBytes - b.DiskBytes, a.Gpus - b.Gpus);
 
+    public static Quantities operator -(Quantities a) => default(Quantities) - a;
+
     /// <summary>A multiple; a product that is too large becomes the largest number.</summary>
     public Quantities Times(int count)
     {

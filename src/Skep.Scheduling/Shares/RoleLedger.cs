@@ -63,6 +63,14 @@ public sealed class RoleLedger
     /// <summary>A share's weight among its siblings.</summary>
     public double WeightOf(string role) => _settings.GetValueOrDefault(role)?.Weight ?? 1;
 
+    /// <summary>Whether a share or one of its ancestors has preemption turned on.</summary>
+    public bool Preempts(string role) =>
+        _settings.GetValueOrDefault(role)?.Preempts == true || (RolePaths.ParentOf(role) is { } parent && Preempts(parent));
+
+    /// <summary>Whether some of these resources would count toward the unmet part of a share's guarantee.</summary>
+    public bool IsOwed(string role, Quantities amounts) =>
+        Array.Find(_keeping, s => RolePaths.IsWithin(role, s.Name)) is { } kept && Unmet(kept).Min(amounts) != default;
+
     /// <summary>The usage of a share, including its descendants.</summary>
     public Quantities UsedBy(string role) => _usedWithin.GetValueOrDefault(role);
 
@@ -103,13 +111,16 @@ public sealed class RoleLedger
     }
 
     /// <summary>A share's remaining capacity: within its own and its ancestors' limits, excluding what is kept for others.</summary>
-    public Quantities CapacityFor(string role)
+    public Quantities CapacityFor(string role) => CapacityFor(role, freed: default);
+
+    /// <summary>The same, once more of the cluster is free.</summary>
+    public Quantities CapacityFor(string role, Quantities freed)
     {
         if (!_hasBounds)
         {
             return Quantities.Unlimited;
         }
-        Quantities capacity = CapacityExcludingKept(role);
+        Quantities capacity = CapacityExcludingKept(role, Free + freed);
         for (string? at = role; at is not null; at = RolePaths.ParentOf(at))
         {
             capacity = _settings.TryGetValue(at, out RoleSetting? setting) ? capacity.Min(CapacityWithin(setting)) : capacity;
@@ -141,7 +152,7 @@ public sealed class RoleLedger
                 return RoleShortage.OfLimit(setting, UsedBy(at), requested, ofCpu: requested.NanoCpus > capacity.NanoCpus);
             }
         }
-        bool ofCpu = requested.NanoCpus > CapacityExcludingKept(role).NanoCpus;
+        bool ofCpu = requested.NanoCpus > CapacityExcludingKept(role, Free).NanoCpus;
         RoleSetting keeper = _keeping.Where(s => !RolePaths.IsWithin(role, s.Name))
             .MaxBy(s => ofCpu ? Unmet(s).NanoCpus : Unmet(s).MemoryBytes)!;
         return RoleShortage.OfKept(keeper, Free, ofCpu);
@@ -172,7 +183,7 @@ public sealed class RoleLedger
     }).NotBelowZero();
 
     // A share can always use what is kept for it, even if more is kept than the cluster has.
-    private Quantities CapacityExcludingKept(string role)
+    private Quantities CapacityExcludingKept(string role, Quantities free)
     {
         Quantities others = default, own = default;
         foreach (RoleSetting kept in _keeping)
@@ -181,8 +192,8 @@ public sealed class RoleLedger
         }
         return Quantities.Unlimited with
         {
-            NanoCpus = others.NanoCpus > 0 ? Math.Max(own.NanoCpus, Free.NanoCpus - others.NanoCpus) : long.MaxValue,
-            MemoryBytes = others.MemoryBytes > 0 ? Math.Max(own.MemoryBytes, Free.MemoryBytes - others.MemoryBytes) : long.MaxValue,
+            NanoCpus = others.NanoCpus > 0 ? Math.Max(own.NanoCpus, free.NanoCpus - others.NanoCpus) : long.MaxValue,
+            MemoryBytes = others.MemoryBytes > 0 ? Math.Max(own.MemoryBytes, free.MemoryBytes - others.MemoryBytes) : long.MaxValue,
         };
     }
 }

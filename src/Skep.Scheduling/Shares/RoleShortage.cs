@@ -38,7 +38,8 @@ public sealed record RoleShortage(string Status, string Summary, string Advice, 
 
     private static string Flag(bool ofCpu) => ofCpu ? "cpu" : "memory";
 
-    private static string Quoted(string role) => role.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '/')
+    /// <summary>A share's name as a word of a shell command.</summary>
+    public static string Quoted(string role) => role.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '/')
         ? role
         : $"'{role.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }

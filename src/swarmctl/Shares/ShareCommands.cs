@@ -27,13 +27,18 @@ internal static class ShareCommands
     private static readonly Option<string> KeepMemory =
         CommonFlags.Text("--guarantee-memory", "Memory that other shares cannot reserve (e.g. 8g)").Alias("--keep-memory");
 
+    private static readonly Option<bool> Preempt = new("--preempt")
+    {
+        Description = "Let its waiting tasks stop tasks of shares that hold more than is fair; --preempt=false turns it off",
+    };
+
     public static Command All() => CommandFactory.Group(
         "share", $"Manage fair shares and quotas for teams and frameworks. A service selects its share with the label {RolePaths.Label}",
         CommandFactory.Make("ls", "List shares with their reservations and limits", ListAsync),
         RemoveCommand.Make("Reset a share's weight and limits; its tasks keep running", Name, "expected the name of a share", RemoveAsync),
         CommandFactory.Make(
-            "set", "Set a share's weight, limits and guarantees", SetAsync, Name, Weight, LimitCpu, LimitMemory, KeepCpu, KeepMemory))
-                .Alias("role");
+            "set", "Set a share's weight, limits and guarantees", SetAsync, Name, Weight, LimitCpu, LimitMemory, KeepCpu, KeepMemory,
+            Preempt)).Alias("role");
 
     private static async Task SetAsync(Session s, CancellationToken ct)
     {
@@ -45,11 +50,12 @@ internal static class ShareCommands
             LimitMemoryBytes = Amount(s, LimitMemory, Memory, none: -1),
             KeepNanoCpus = Amount(s, KeepCpu, Cpus, none: 0),
             KeepMemoryBytes = Amount(s, KeepMemory, Memory, none: 0),
+            Preempts = s.Has(Preempt) ? s.Flags.GetValue(Preempt) : null,
         };
         if (request.Equals(new() { Name = request.Name }))
         {
             throw new UserException(
-                "nothing to set: expected --weight, --limit-cpu, --limit-memory, --guarantee-cpu or --guarantee-memory");
+                "nothing to set: expected --weight, --limit-cpu, --limit-memory, --guarantee-cpu, --guarantee-memory or --preempt");
         }
         RoleSetting setting = await ClientOf(s).SetAsync(request, cancellationToken: ct);
         s.Output.WriteLine(s.Json ? JsonText.Of(setting) : setting.Name);
@@ -71,6 +77,7 @@ internal static class ShareCommands
             [
                 set.KeepNanoCpus > 0 ? UserText.Count(set.KeepNanoCpus / 1e9, "CPU") : "",
                 set.KeepMemoryBytes > 0 ? ByteSizes.Format(set.KeepMemoryBytes) : "",
+                set.Preempts ? "preempts" : "",
             ];
             table.Line(string.Join(
                 '\t',

@@ -55,10 +55,15 @@ internal static class WhyCommands
         {
             s.Output.WriteLine($"  note: {OneLine.Of(note.Summary)}");
         }
-        foreach (TaskExplanation task in service.Tasks)
+        foreach (IGrouping<object, TaskExplanation> alike in service.Tasks.GroupBy(static object (t) =>
+            t is { NodeName: "", Reasons: [{ Kind: Reason.Types.Kind.NoNode or Reason.Types.Kind.NoShare } only] } ? only.Summary : t))
         {
             s.Output.WriteLine();
-            Write(s, task, "  ");
+            Write(s, alike.First(), "  ");
+            if (alike.Count() > 1)
+            {
+                s.Output.WriteLine($"    the same for {string.Join(", ", alike.Skip(1).Select(static t => t.Name))}");
+            }
         }
         if (service.MoreTasks > 0)
         {

@@ -116,6 +116,7 @@ public sealed class Services_of_containers(ContainerNodes nodes) : IClassFixture
             null,
             new Dictionary<string, string>(screen.Variables) { ["SWARM_SOCKET"] = c.Socket });
         await screen.WindowAsync("ticking");
+        Assert.Matches("/dev/shm .*size=2097152k", await c.OkAsync("exec", "clock", "cat", "/proc/mounts"));
 
         string directory = Directory.CreateTempSubdirectory("skep-files-").FullName;
         await c.OkAsync("task", "cp", "clock:/etc/hostname", directory);

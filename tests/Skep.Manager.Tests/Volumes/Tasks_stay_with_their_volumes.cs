@@ -167,7 +167,7 @@ public sealed class Tasks_stay_with_their_volumes : VolumeCluster
         Start();
         Cluster.Update(On("n2"), Db);
         Assert.Equal(
-            "volume data is on node n1, which cannot run the task: 1 node not meeting constraints: requires node.id==n2; n1 has n1",
+            "volume data is on node n1, which cannot run the task: 1 node not meeting constraints: requires node.id==n2",
             (await WhyAsync()).Summary);
     }
 

@@ -60,7 +60,7 @@ public sealed class Launched_tasks
 
         SpecTemplates.Expand(process, new TemplateContext(task, null));
 
-        Assert.Equal([$"A={Text}"], process.Env);
+        Assert.Equal($"A={Text}", process.Env[0]);
     }
 
     [Fact]
@@ -88,7 +88,13 @@ public sealed class Launched_tasks
     [InlineData(""" "command":null """, "it has no command")]
     [InlineData(""" "command":{} """, "its command has no value")]
     [InlineData(""" "executor":{"executor_id":{"value":"e"}} """, "Skep does not run custom executors")]
-    [InlineData(""" "command":{"value":"x","uris":[{"value":"http://x"}]} """, "Skep does not fetch uris")]
+    [InlineData(""" "command":{"value":"x","uris":[{"value":"http://x"}]} """, "uris[0] needs a file name")]
+    [InlineData(""" "command":{"value":"x","uris":[{"value":"/a","output_file":"../a"}]} """, "inside the sandbox")]
+    [InlineData(""" "command":{"value":"x","uris":[{"value":"hdfs://x/a"}]} """, "expected an http")]
+    [InlineData(""" "command":{"shell":false,"user":"1","uris":[{"value":"/a"}]}, """ + Image + "}}", "the image's own entrypoint")]
+    [InlineData(AsUser + Image + """},"linux_info":{"seccomp":{}}}""", "only an empty linux_info")]
+    [InlineData(AsUser + Image + ""","network":"USER"},"network_infos":[{"name":"n"}]}""", "no overlay network 'n'")]
+    [InlineData(AsUser + Image + ""","parameters":[{"key":"ulimit","value":"x"}]}}""", "'ulimit' is invalid")]
     [InlineData(""" "resources":[] """, "it uses no resources")]
     [InlineData(""" "resources":[{"name":"cpus","type":"SCALAR","scalar":{"value":-1}}] """, "cpus is -1")]
     [InlineData(""" "resources":[{"name":"cpus","type":"SCALAR","scalar":{"value":1e300}}] """, "cpus is 1E+300")]
@@ -101,7 +107,7 @@ public sealed class Launched_tasks
     [InlineData(""" "kill_policy":{"grace_period":{"nanoseconds":-1}} """, "is negative")]
     [InlineData(""" "max_completion_time":{"nanoseconds":-1} """, "is negative")]
     [InlineData(""" "health_check":{"command":{"value":"true"}} """, "a task without an image")]
-    [InlineData(AsUser + Image + """}},"health_check":{"http":{"port":80}}""", "only health checks of the type COMMAND")]
+    [InlineData(AsUser + Image + """}},"health_check":{"http":{"port":80,"path":"@other"}}""", "a path that starts with /")]
     [InlineData(AsUser + Image + ""","privileged":true}}""", "privileged")]
     [InlineData(AsUser + """ "container":{"type":"DOCKER","docker":{"image":"skep.internal/web:1"}}""", "the cluster's images")]
     [InlineData(AsUser + Image + ""","parameters":[{"key":"pid","value":"host"}]}}""", "the parameter 'pid'")]
@@ -134,6 +140,31 @@ public sealed class Launched_tasks
         f.Launch("t", change: t => t.Command.User = "postgres");
 
         Assert.Equal(StatusReason.ReasonTaskUnauthorized, Assert.Single(f.TakeUpdates()).Reason);
+    }
+
+    [Theory]
+    [InlineData("net", "of-a", true)]
+    [InlineData("shm-size", "1g", true)]
+    [InlineData("net", "of-b", false)]
+    [InlineData("volume", "/:/host", false)]
+    [InlineData("device", "/dev/sda", false)]
+    [InlineData("security-opt", "seccomp=unconfined", false)]
+    [InlineData("ulimit", "memlock=-1", false)]
+    [InlineData("log-driver", "syslog", false)]
+    public void Get_only_what_their_user_could_give_a_service(string parameter, string value, bool isAllowed)
+    {
+        var c = new LittleCluster(allowsRoot: true);
+        foreach (string team in (string[])["a", "b"])
+        {
+            var spec = new NetworkSpec { Annotations = new() { Name = $"of-{team}", Labels = { ["skep.role"] = team } } };
+            c.Write(tx => tx.Create(new Network { Id = team, Spec = spec, DriverState = new() { Name = "overlay" } }));
+        }
+        var alice = new Person { Name = "alice", Grants = { new Grant { Role = Grant.Types.Role.Operator, Label = "skep.role=a" } } };
+        TestFramework f = c.Subscribe("a", caller: new Caller(alice));
+
+        f.Accept(f.Offer, LaunchOf(Changed(f.Offer, Image + $$$""","parameters":[{"key":"{{{parameter}}}","value":"{{{value}}}"}]}}""")));
+
+        Assert.Equal(isAllowed, !f.TakeUpdates().Exists(static u => u.Reason == StatusReason.ReasonTaskUnauthorized));
     }
 
     [Fact]

@@ -8,6 +8,7 @@ using Skep.Manager.Shares;
 using Skep.Manager.Why;
 using Skep.Mesos;
 using Skep.Offers.Core;
+using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;
 using Skep.TestObjects;
@@ -67,7 +68,7 @@ internal sealed class LittleCluster
         Fleet.TryJoin(static () => { });
         var options = new MasterOptions(
             new() { Id = $"master{++_names}", Ip = 0, Port = 5050 }, isServed, _allowsRoot, () => RequiresLogin);
-        var books = new Books(options, Fleet, _random, NullLogger.Instance);
+        var books = new Books(options, Store, Fleet, _random, NullLogger.Instance);
         SetTime(books);
         (Master, _forMaster) = Store.LoadAndSubscribe(stored => new Master(books, stored));
     }

@@ -51,7 +51,8 @@ export function NetworksPage() {
           [
             "Actions",
             (network) =>
-              rights.has("OPERATOR", network.labels) && !network.labels?.["com.docker.swarm.predefined"] && (
+              rights.has("OPERATOR", network.labels) &&
+              !network.labels?.["com.docker.swarm.predefined"] && (
                 <button class="destructive" onClick={() => remove(network)}>
                   Remove
                 </button>

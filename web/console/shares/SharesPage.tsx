@@ -5,7 +5,7 @@ import { useWatch } from "../api/watch";
 import { ask, askToRemove } from "../frame/Dialog";
 import { pathTo } from "../frame/route";
 import { Command } from "../parts/Command";
-import { Entries, Field } from "../parts/Form";
+import { Check, Entries, Field } from "../parts/Form";
 import { Page } from "../parts/Layout";
 import { TableCard } from "../parts/List";
 import { amounts, NANO, numberOf, rounded } from "../text/format";
@@ -58,7 +58,8 @@ export function SharesPage() {
           [
             "Actions",
             (share) =>
-              canChange && share.name && (
+              canChange &&
+              share.name && (
                 <>
                   <button onClick={() => edit(share)}>Edit</button>
                   {share.name !== "*" && (
@@ -83,7 +84,7 @@ function numberIn(entries: Entries, name: string, label: string): number {
 }
 
 function requestOf(entries: Entries, name = entries.text("name")): SetShareRequest {
-  const request: SetShareRequest = { name, weight: numberIn(entries, "weight", "Weight") };
+  const request: SetShareRequest = { name, weight: numberIn(entries, "weight", "Weight"), preempts: entries.has("preempts") };
   for (const [field, label, unit] of AMOUNTS) {
     const isUnlimited = field.startsWith("limit") && !entries.text(field).trim();
     request[field] = isUnlimited ? "-1" : String(Math.round(unit * numberIn(entries, field, label)));
@@ -101,6 +102,7 @@ const edit = (share: RoleSetting) =>
         {AMOUNTS.map(([field, label, unit]) => (
           <Field key={field} label={label} name={field} initial={share[field] && String(numberOf(share[field]) / unit)} isOptional />
         ))}
+        <Check label="Preempt tasks of shares that hold more than is fair" name="preempts" initial={share.preempts} />
       </>
     ),
     submit: "Save",

@@ -7,12 +7,19 @@ namespace Skep.Agent.Executors.Docker;
 /// Stops a task's container. However often the stop is requested, also after a restart of this node, the stop signal is sent only once and
 /// the grace period begins only once: many applications quit immediately at a second signal.
 /// </summary>
-internal sealed class ContainerStop(string name, string taskId, TimeSpan grace, ContainerWatch watch, EngineServices services)
+internal sealed class ContainerStop(string name, string taskId, ContainerWatch watch, EngineServices services)
 {
     /// <summary>The grace period of a task without one.</summary>
     public static readonly TimeSpan DefaultGrace = TimeSpan.FromSeconds(10);
 
     private Task? _inProgress;
+
+    /// <summary>The grace period. A shorter one also applies to a stop that has begun, once that is requested again.</summary>
+    public required TimeSpan Grace
+    {
+        get;
+        set => (_inProgress, field) = (value < field ? null : _inProgress, value);
+    }
 
     /// <summary>Rounds a grace period up to whole seconds, which engines need.</summary>
     public static TimeSpan WholeSeconds(TimeSpan grace) =>
@@ -54,7 +61,7 @@ internal sealed class ContainerStop(string name, string taskId, TimeSpan grace, 
 
         if (services.StopMarks.Of(taskId) is { } requestedAt)
         {
-            await WaitOutAsync(requestedAt + grace);
+            await WaitOutAsync(requestedAt + Grace);
         }
         else
         {
@@ -68,7 +75,7 @@ internal sealed class ContainerStop(string name, string taskId, TimeSpan grace, 
     private async Task RequestAsync()
     {
         services.StopMarks.Set(taskId, services.Options.Time.GetUtcNow());
-        TimeSpan whole = WholeSeconds(grace);
+        TimeSpan whole = WholeSeconds(Grace);
         try
         {
             await services.Engine.PostAsync(
@@ -100,7 +107,7 @@ internal sealed class ContainerStop(string name, string taskId, TimeSpan grace, 
             }
 
             // If the clock was set back, the wait is limited to the whole grace period.
-            await watch.NextAsync(inspection, CancellationToken.None, left < grace ? left : grace);
+            await watch.NextAsync(inspection, CancellationToken.None, left < Grace ? left : Grace);
         }
     }
 

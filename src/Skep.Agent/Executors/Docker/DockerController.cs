@@ -45,8 +45,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         _mounts = new ContainerMounts(task, dependencies, _overlays, services);
         _engineApi = new ContainerEngineApi(task, services);
         _creation = new ContainerCreation(_name, task, _watch, _overlays, services);
-        _stop = new ContainerStop(
-            _name, task.Id, task.Spec.Container.StopGracePeriod?.ToTimeSpan() ?? ContainerStop.DefaultGrace, _watch, services);
+        _stop = new ContainerStop(_name, task.Id, _watch, services) { Grace = GraceOf(task) };
         _process = new ContainerProcess(_watch, _stop, dependencies.Network);
         services.Images.Hold(this, task.ServiceId, ImageReference.InEngine(task.Spec.Container.Image));
     }
@@ -56,7 +55,11 @@ internal sealed class DockerController : IController, IReachableController, IExe
 
     private EngineClient Engine => _services.Engine;
 
-    public Task UpdateAsync(SwarmTask task, CancellationToken ct) => Task.CompletedTask;
+    public Task UpdateAsync(SwarmTask task, CancellationToken ct)
+    {
+        _stop.Grace = GraceOf(task);
+        return Task.CompletedTask;
+    }
 
     public async Task PrepareAsync(CancellationToken ct)
     {
@@ -91,6 +94,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             // The files are in memory, so they are gone if the machine was restarted.
             await _mounts.WriteFilesAsync(ct);
             await _engineApi.BeforeStartAsync(created, ct);
+            await _mounts.OpenSandboxAsync(_files, ct);
             await AttachAsync(created, ct);
             try
             {
@@ -277,6 +281,9 @@ internal sealed class DockerController : IController, IReachableController, IExe
         _services.Images.Release(this);
         return ValueTask.CompletedTask;
     }
+
+    private static TimeSpan GraceOf(SwarmTask task) =>
+        FrameworkTasks.GraceOf(task) ?? task.Spec.Container.StopGracePeriod?.ToTimeSpan() ?? ContainerStop.DefaultGrace;
 
     private static bool HasHealthcheck(ContainerInspectResponse container) =>
         container.Config?.Healthcheck?.Test is { Count: > 0 } test && test[0] != "NONE";

@@ -162,7 +162,7 @@ public sealed class DockerExecutor : IExecutor
         {
             // The node may have been restarted during the task's grace period.
             TimeSpan grace = (await watch.InspectAsync(ct)).Container?.Config?.StopTimeout ?? ContainerStop.DefaultGrace;
-            await new ContainerStop(container.ID, taskId, grace, watch, _services).StopAsync(ct);
+            await new ContainerStop(container.ID, taskId, watch, _services) { Grace = grace }.StopAsync(ct);
             await _services.Engine.CallAsync(
                 (c, token) => c.Containers.RemoveContainerAsync(
                     container.ID, new ContainerRemoveParameters { Force = true, RemoveVolumes = true }, token),

@@ -2,6 +2,7 @@ using System.Net;
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
 using Skep.Supervisor.Protocol;
 using Skep.V1;
 
@@ -16,16 +17,21 @@ internal sealed class ProcessController : IController, IExecController, IReachab
     private readonly SupervisorClient _supervisor;
     private readonly TaskHomes _homes;
     private readonly ProcessFiles _files;
+    private TimeSpan? _grace;
 
     public ProcessController(
         SwarmTask task, ITaskDependencies dependencies, ProcessExecutorOptions options, SupervisorClient supervisor, TaskHomes homes)
     {
         (_task, _dependencies, _options, _supervisor, _homes) = (task, dependencies, options, supervisor, homes);
         _files = new ProcessFiles(request => ExecAsync(request, CancellationToken.None));
+        _grace = FrameworkTasks.GraceOf(task);
     }
 
-    /// <summary>Does nothing: a process does not use any of the fields that may change.</summary>
-    public Task UpdateAsync(SwarmTask task, CancellationToken ct) => Task.CompletedTask;
+    public Task UpdateAsync(SwarmTask task, CancellationToken ct)
+    {
+        _grace = FrameworkTasks.GraceOf(task);
+        return Task.CompletedTask;
+    }
 
     public async Task PrepareAsync(CancellationToken ct)
     {
@@ -67,7 +73,7 @@ internal sealed class ProcessController : IController, IExecController, IReachab
         }
     }
 
-    public Task ShutdownAsync(CancellationToken ct) => StopAsync(0, -1, ct);
+    public Task ShutdownAsync(CancellationToken ct) => StopAsync(0, (long?)_grace?.TotalMilliseconds ?? -1, ct);
 
     public Task TerminateAsync(CancellationToken ct) => StopAsync(9, 0, ct);
 

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
 using Skep.Store;
 
 namespace Skep.Manager.Allocation;
@@ -67,7 +68,7 @@ internal sealed record NodeAllocation(Node Seen, IReadOnlyList<NetworkAttachment
     }
 }
 
-/// <summary>The addresses of a task, which moves from NEW to PENDING.</summary>
+/// <summary>The addresses of a task, which moves from NEW to PENDING. A framework's task has its node, and becomes ASSIGNED.</summary>
 internal sealed record TaskAllocation(SwarmTask Seen, IReadOnlyList<NetworkAttachment> Attachments) : Allocation
 {
     /// <summary>SwarmKit's text for this state.</summary>
@@ -105,13 +106,15 @@ internal sealed record TaskAllocation(SwarmTask Seen, IReadOnlyList<NetworkAttac
             copy.Network = network;
             changed.Networks.Add(copy);
         }
-        changed.Status = new() { State = TaskState.Pending, Message = Message, Timestamp = now };
+        changed.Status = FrameworkTasks.FrameworkOf(Seen) is null
+            ? new() { State = TaskState.Pending, Message = Message, Timestamp = now }
+            : new(Seen.Status) { State = TaskState.Assigned, Timestamp = now };
         tx.Update(changed);
         return true;
     }
 }
 
-/// <summary>A task that stays in NEW, with the reason.</summary>
+/// <summary>A task that stays in NEW, with the reason. A framework's task is rejected.</summary>
 internal sealed record TaskRefusal(SwarmTask Seen, string Why) : Allocation
 {
     public override bool TryWrite(WriteTransaction tx, Timestamp now)
@@ -122,6 +125,7 @@ internal sealed record TaskRefusal(SwarmTask Seen, string Why) : Allocation
         }
         SwarmTask changed = Seen.Clone();
         changed.Status ??= new();
+        changed.Status.State = FrameworkTasks.FrameworkOf(Seen) is null ? changed.Status.State : TaskState.Rejected;
         changed.Status.Err = Why;
         changed.Status.Timestamp = now;
         tx.Update(changed);

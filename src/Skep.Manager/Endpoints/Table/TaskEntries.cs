@@ -48,6 +48,7 @@ internal sealed class TaskEntries(Topics topics)
         ServiceId = active.Task.ServiceId,
         NodeId = active.Task.NodeId,
         Name = ObjectNames.Of(active.Task),
+        Aliases = { active.Task.ServiceId.Length == 0 ? attachment.Aliases : [] },
         Addresses = { EntryAddresses.OnePerFamily(attachment.Addresses) },
         Serving = active.IsServing,
     };

@@ -93,7 +93,9 @@ internal sealed class Updater
             IsOver = _working.Count == 0;
             return;
         }
-        foreach (Slot slot in dirty)
+
+        // A slot that no node has capacity for may hold the update up for long, so it comes last.
+        foreach (Slot slot in _working.Count < _settings.Parallelism ? dirty.OrderBy(IsUnplaceable) : Enumerable.Empty<Slot>())
         {
             if (_working.Count >= _settings.Parallelism)
             {
@@ -115,6 +117,8 @@ internal sealed class Updater
         UpdateStatus.Types.UpdateState.RollbackStarted
         or UpdateStatus.Types.UpdateState.RollbackPaused
         or UpdateStatus.Types.UpdateState.RollbackCompleted;
+
+    private static bool IsUnplaceable(Slot slot) => slot.Wanted.FirstOrDefault() is { Task: { NodeId: "", Status.Err.Length: > 0 } };
 
     private void TakeOver(ServicePlan plan, Slot slot, PlannedTask task)
     {

@@ -72,6 +72,9 @@ internal sealed partial class LittleManager
     /// <summary>Whether the real scheduler places tasks, which looks at everything; by default a simple one does.</summary>
     public bool HasScheduler { get; set; }
 
+    /// <summary>The scheduler for a round, if it is to keep its memory between rounds.</summary>
+    public Func<SchedulerCore>? Scheduler { get; set; }
+
     /// <summary>What the orchestrator tells of restart delays.</summary>
     public WaitingTasks Waiting { get; } = new();
 
@@ -139,7 +142,7 @@ internal sealed partial class LittleManager
         bool any = false;
         for (int round = 0; ; round++)
         {
-            Assert.True(round < 1000, "the loops do not come to rest\n" + Describe());
+            Assert.True(round < 1000, round < 1000 ? null : "the loops do not come to rest\n" + Describe());
             bool worked = false;
             foreach ((StoreWorker worker, StoreSubscription commits) in _workers)
             {
@@ -260,7 +263,8 @@ internal sealed partial class LittleManager
         }));
         AdoptVolumes();
         Wait(Store.BatchAsync(
-            Store.Read(SchedulerCore.From).Decide(Now), (tx, decision) => Assert.True(decision.TryWrite(tx, Now.ToTimestamp()))));
+            (Scheduler?.Invoke() ?? Store.Read(SchedulerCore.From)).Decide(Now),
+            (tx, decision) => Assert.True(decision.TryWrite(tx, Now.ToTimestamp()))));
     }
 
     // The agents of all nodes that can be reached.

@@ -30,7 +30,7 @@ public sealed class A_first_visit_to_the_console
         await tab.Button("Remove").ClickAsync();
         await tab.ConfirmAsync("Remove");
         await tab.FollowAsync("Audit log");
-        await Expect(tab.Page.Locator("tr", new() { HasText = "Control/RemoveService" })).ToContainTextAsync("ann");
+        await Expect(tab.Page.Locator("tr", new() { HasText = "Remove service" })).ToContainTextAsync("ann");
     }
 
     private static string SetupLink(SkepCluster c) => Regex.Match(c.Manager.Log, @"#setup=[\w-]+").Value;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
+using Docker.Swarmkit.V1;
 using Skep.Bench.Fleet.Load;
 
 namespace Skep.Bench.Fleet.Browser;
@@ -45,14 +46,15 @@ internal sealed class Chromium(CancellationToken ct) : IAsyncDisposable
         _tab = (await SendAsync("Target.attachToTarget", new { targetId, flatten = true })).GetProperty("sessionId").GetString();
     }
 
-    public Task<JsonElement> SendAsync(string method, object? arguments = null) => SendAsync(method, arguments, _tab);
+    public Task<JsonElement> SendAsync(string method, object? arguments = null) =>
+        SendAsync(method, arguments, _tab).WaitAsync(TimeSpan.FromMinutes(1), ct);
 
     /// <summary>Reloads a page, and waits until an expression is true in it.</summary>
     public async Task OpenAsync(string url, string until = "true")
     {
-        await SendAsync("Page.navigate", new { url = Blank });
-        await SendAsync("Page.navigate", new { url });
-        await Wait.UntilAnsweredAsync(until, async () => (await EvaluateAsync($"Boolean({until})")).GetBoolean(), ct);
+        // Chromium may never respond to a navigation that begins before the previous one has ended.
+        await NavigateAsync(Blank, $"location.href === '{Blank}' && document.readyState === 'complete'");
+        await NavigateAsync(url, until);
     }
 
     public async Task<JsonElement> EvaluateAsync(string expression) =>
@@ -73,6 +75,12 @@ internal sealed class Chromium(CancellationToken ct) : IAsyncDisposable
             _process.Dispose();
         }
         Directory.Delete(_directory, recursive: true);
+    }
+
+    private async Task NavigateAsync(string url, string until)
+    {
+        await SendAsync("Page.navigate", new { url });
+        await Wait.UntilAnsweredAsync(until, async () => (await EvaluateAsync($"Boolean({until})")).GetBoolean(), ct);
     }
 
     private async Task<JsonElement> SendAsync(string method, object? arguments, string? sessionId)

@@ -1,4 +1,6 @@
+using Docker.Swarmkit.V1;
 using Skep.Acceptance.Harness;
+using Skep.Acceptance.Managers.Storms;
 using Skep.Acceptance.Streams;
 
 namespace Skep.Acceptance.Faults.Silence;
@@ -7,8 +9,11 @@ public sealed class A_worker_of_a_follower
 {
     private static readonly string[] OnWorker = ["--constraint", "node.role==worker"];
 
-    [Fact]
-    public async Task Keeps_its_session_when_the_leader_is_killed()
+    [Theory]
+    [InlineData(Posix.Kill)]
+    [InlineData(Posix.Terminate)]
+    [InlineData(Posix.Stop)]
+    public async Task Keeps_its_session_when_the_leader_crashes_exits_or_freezes(int signal)
     {
         await using SkepCluster c = await SkepCluster.StartManagersAsync(3);
 
@@ -22,14 +27,23 @@ public sealed class A_worker_of_a_follower
         await ReportsOfAnySizeArriveAsync(c);
         int logged = worker.Log.Length;
 
-        await leader.KillAsync();
+        leader.Signal(signal);
+        await Wait.Until("another manager leads", async () => await c.LeaderAsync() != leader, c.LogsAsync);
         await c.WrittenAsync(() => c.CreateAsync("after", $"echo hello; {Bystanders.Sleep}", OnWorker));
         await c.RunsAsync("after", 1);
 
         await SaysAsync(c, "hello", "service", "logs", "after");
         await SaysAsync(c, "inside", "exec", "after", "--", "echo", "inside");
         Assert.DoesNotContain("session with manager", worker.Log[logged..], StringComparison.Ordinal);
-        await c.ReturnAsync(leader, 3);
+        if (signal == Posix.Stop)
+        {
+            leader.Signal(Posix.Continue);
+        }
+        else
+        {
+            await leader.EndedAsync();
+            await c.ReturnAsync(leader, 3);
+        }
         await tasks.AreUnharmedAsync();
     }
 
@@ -67,6 +81,31 @@ public sealed class A_worker_of_a_follower
         await Wait.Until("the follower logs its lag", () => follower.Log.Contains("store lags behind", StringComparison.Ordinal));
         Assert.Equal(1, await SmallCluster.MetricAsync(follower, "skep_dispatcher_bypassed"));
         disk.Free();
+        await tasks.AreUnharmedAsync();
+    }
+
+    [Fact]
+    public async Task Moves_and_keeps_its_tasks_when_the_follower_is_cut_off_from_the_other_managers()
+    {
+        const int Follower = 2;
+        await using StormNetwork network = await StormNetwork.CreateAsync(4);
+        await using var c = new SkepCluster(network.AddressOf(0));
+        await PartitionableCluster.StartManagersAsync(c, network);
+        Daemon worker = PartitionableCluster.Join(c, network, await c.WorkerTokenAsync(), through: c.Daemons[Follower]);
+        await c.ReadyAsync(4);
+        Bystanders tasks = await Bystanders.StartAsync(c, 1, OnWorker);
+        int logged = worker.Log.Length;
+
+        await PartitionableCluster.CutAsync(network, [Follower], [0, 1]);
+        await c.WrittenAsync(() => c.CreateAsync("meanwhile", Bystanders.Sleep, OnWorker));
+        await c.RunsAsync("meanwhile", 1);
+
+        await SaysAsync(c, "UNREACHABLE", "cluster", "status");
+        Assert.Contains(c.Daemons[Follower].Address, worker.Log[logged..], StringComparison.Ordinal);
+        await Wait.Until(
+            "the follower serves no agent",
+            async () => await SmallCluster.MetricAsync(c.Daemons[Follower], "skep_dispatcher_sessions", network.WrapperOf(Follower)) == 0);
+        await network.HealAsync();
         await tasks.AreUnharmedAsync();
     }
 

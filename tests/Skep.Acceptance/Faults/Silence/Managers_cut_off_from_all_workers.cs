@@ -7,7 +7,6 @@ namespace Skep.Acceptance.Faults.Silence;
 /// <summary>The managers outnumber the workers, so most nodes stay in touch.</summary>
 public sealed class Managers_cut_off_from_all_workers
 {
-    private const int Managers = 3;
     private const int Nodes = 5;
     private const string Metric = "skep_dispatcher_silent_nodes";
     private static readonly TimeSpan Partition = TimeSpan.FromSeconds(60);
@@ -48,27 +47,16 @@ public sealed class Managers_cut_off_from_all_workers
         async () => (await c.OkAsync("cluster", "status")).Contains("Silent nodes: 2 of 5 (node-4, node-5)", StringComparison.Ordinal),
         c.LogsAsync);
 
-    private static Task CutAsync(StormNetwork network) => Task.WhenAll(
-        from manager in Enumerable.Range(0, Managers)
-        from worker in Enumerable.Range(Managers, Nodes - Managers)
-        select Task.WhenAll(network.CutAsync(manager, worker), network.CutAsync(worker, manager)));
+    private static Task CutAsync(StormNetwork network) => PartitionableCluster.CutAsync(network, [0, 1, 2], [3, 4]);
 
     private static async Task StartAsync(SkepCluster c, StormNetwork network)
     {
-        string[] metrics = ["--listen-metrics", "127.0.0.1:9100"];
-        c.AddIn(network.WrapperOf(0), "node-1", ["--listen-control-api", c.Socket, "--listen-remote-api", c.Address, .. metrics]).Start();
-        await c.AnswersAsync();
-        (string manager, string worker) = (await c.ManagerTokenAsync(), await c.WorkerTokenAsync());
-        for (int i = 1; i < Nodes; i++)
+        await PartitionableCluster.StartManagersAsync(c, network);
+        string token = await c.WorkerTokenAsync();
+        while (c.Daemons.Count < Nodes)
         {
-            c.AddIn(network.WrapperOf(i), $"node-{i + 1}",
-            [
-                "--join-addr", c.Address, "--join-token", i < Managers ? manager : worker,
-                "--listen-control-api", Path.Combine(c.Directory, $"node-{i + 1}.sock"),
-                "--listen-remote-api", $"{network.AddressOf(i)}:4242", .. metrics,
-            ]).Start();
+            PartitionableCluster.Join(c, network, token, through: c.Manager);
         }
-        await c.ReachableAsync(Managers);
         await c.ReadyAsync(Nodes);
     }
 }

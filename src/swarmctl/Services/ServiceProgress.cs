@@ -150,6 +150,11 @@ internal static class ServiceProgress
                 detail = reason.Summary + (reason.Output is [.., var last] ? $"; its last output: {last}" : "")
                     + (reason.Mend.Length > 0 ? $" → {reason.Mend}" : "");
             }
+            else if (detail.Length == 0 && why.Notes.FirstOrDefault(static n => n.Kind == Reason.Types.Kind.RollingBack) is { } cause)
+            {
+                // A rollback of canaries can be over between two polls, and its status then no longer has the cause.
+                detail = cause.Summary.EndsWith(what, StringComparison.Ordinal) ? "" : cause.Summary;
+            }
         }
         catch (Exception e) when (e is RpcException || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {

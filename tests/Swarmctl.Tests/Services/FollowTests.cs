@@ -68,6 +68,18 @@ public sealed class FollowTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_rollback_that_is_over_before_the_first_poll_names_its_cause()
+    {
+        Add("t1", TaskState.Running);
+        _service.UpdateStatus = new() { State = UpdateStatus.Types.UpdateState.RollbackCompleted, Message = "rollback completed" };
+        _manager.Why.Service = new() { Notes = { new Reason { Kind = Reason.Types.Kind.RollingBack, Summary = "errors rose" } } };
+
+        CommandResult result = await RunAsync("service update redis --image redis:3.0.6 --detach=false");
+
+        Assert.Equal((255, "Error: redis: rollback completed: errors rose\n"), (result.ExitCode, result.Errors));
+    }
+
+    [Fact]
     public async Task The_reason_comes_from_the_manager_if_it_runs_Skep()
     {
         Add("t1", TaskState.Pending).Status.Err = "no suitable node (insufficient resources on 3 nodes)";

@@ -203,6 +203,11 @@ public sealed class ManagerParts : IAsyncDisposable
             new StackSweeperLoop(store, Stacks.NewSweeper(), time, logs.CreateLogger<StackSweeperLoop>()),
             new RevisionKeeperLoop(store, Why.Digest, time, logs.CreateLogger<RevisionKeeperLoop>()),
             new PeriodicLoop(CanarySupervisor.Interval, () => canaries.StepAsync, time, logs.CreateLogger<CanarySupervisor>()),
+            new PeriodicLoop(
+                RouteOutageRecorder.Interval,
+                () => new RouteOutageRecorder(store, HttpRoutes.UnreachablePorts, time, logs.CreateLogger<RouteOutageRecorder>()).StepAsync,
+                time,
+                logs.CreateLogger<RouteOutageRecorder>()),
             new PeriodicLoop(Autoscaler.Interval, autoscaler.Begin, time, logs.CreateLogger<Autoscaler>()),
             .. alerts.LeaderLoops,
             usage,

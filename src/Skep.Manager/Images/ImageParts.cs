@@ -49,6 +49,9 @@ public sealed class ImageParts : IAsyncDisposable
     /// <summary>As of the last census.</summary>
     public ImageCounts Counts { get; private set; } = new(0, 0, 0);
 
+    /// <summary>The latest result of <see cref="ProblemsAsync"/>, which calls all managers.</summary>
+    internal IReadOnlyList<string> LastProblems => Volatile.Read(ref _problems);
+
     /// <summary>The blobs that images need and this manager lacks.</summary>
     public int MissingBlobs => Replicator.MissingCount;
 

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
 using Skep.Scheduling;
@@ -135,7 +136,7 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
                 _nodes.Remove(nodeId);
                 _reservations = null;
                 break;
-            case Resource resource when ServiceFailures.Stored.Read(resource) is { Key: var serviceId }:
+            case Resource resource when (ServiceFailures.Stored.KeyOf(resource) ?? RouteOutages.Stored.KeyOf(resource)) is { } serviceId:
                 _services.Remove(serviceId);
                 break;
             case Resource resource when JobSchedules.Stored.KeyOf(resource) is { } jobId:

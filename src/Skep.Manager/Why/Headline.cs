@@ -4,6 +4,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.VolumeOperations;
 using Skep.Specs;
+using Skep.Specs.Schedules;
 using Skep.V1;
 using RowState = Skep.V1.ServiceRow.Types.State;
 
@@ -21,6 +22,8 @@ internal static class Headline
         {
             RowState.Paused => $"{Failures(service, cluster) ?? "A task failed"}; the update is paused",
             RowState.Unstable => Failures(service, cluster) ?? $"Crashed {service.Crashes} times",
+            RowState.Failing when service.Cause is null && cluster.RouteOutageOf(service.Service) is { } outage =>
+                RouteOutages.Describe(outage),
             RowState.Failing => Failures(service, cluster) ?? (service.Schedule is null ? $"Failing, {running}" : "Its last run failed"),
             RowState.Waiting => reason is { EngineMessage: "" } ? $"{running}: {reason.Summary}" : $"Waiting for a node, {running}",
             RowState.Updating => service.Service.AwaitsPromotion() ? "Testing an update with canaries" : $"Updating, {running}",

@@ -83,7 +83,8 @@ internal sealed class RevisionView
     {
         if (_stored is [var current, ..] && !RevisionHealth.IsSettled(current, _cluster.Now))
         {
-            RevisionHealth.Judge(current, _service, _cluster.TasksOf(_service.Id), _cluster.NodeOf, _cluster.Now);
+            RevisionHealth.Judge(
+                current, _service, _cluster.TasksOf(_service.Id), _cluster.NodeOf, _cluster.RouteOutageOf(_service), _cluster.Now);
         }
         return _stored;
     }

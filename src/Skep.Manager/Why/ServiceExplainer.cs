@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
 using Skep.Specs;
@@ -28,7 +29,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             return Digest(service).HasConverged;
         }
         TaskCounts count = cluster.CountOf(service);
-        if (service.HasUnfinishedUpdate() || Instability(service) is not null)
+        if (service.HasUnfinishedUpdate() || Instability(service) is not null || cluster.RouteOutageOf(service) is not null)
         {
             return false;
         }
@@ -139,6 +140,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         }
         SwarmTask? refused = troubled.Find(IsRefused) ?? troubled.Find(cluster.IsLost);
         return troubled.Take(MaxTasks).FirstOrDefault(IsFailing) is { } failing ? (RowState.Failing, failing)
+            : cluster.RouteOutageOf(service) is not null ? (RowState.Failing, null)
             : refused is not null || IsWithoutNode(service) ? (RowState.Waiting, refused)
             : service.HasUnfinishedUpdate() ? (RowState.Updating, null)
             : (RowState.Starting, null);
@@ -211,6 +213,10 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         if (Instability(service) is { } series)
         {
             yield return ServiceFailures.Explain(series, cluster.Now);
+        }
+        if (cluster.RouteOutageOf(service) is { } outage)
+        {
+            yield return RouteOutages.Explain(outage);
         }
         if (JobProgress.IsJob(service) && JobProgress.Of(cluster, service).Ending is { } over)
         {

@@ -108,13 +108,13 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         string clusterId = store.Read(ClusterObject.Find)?.Id ?? "";
         ClusterStatusResponse status = ClusterSummary.Of(Digest, Health?.NetworkFindings() ?? [], clusterId, request.OnlyCounts);
         status.TroubledStacks.Add(request.OnlyCounts ? [] : TroubledStacks());
-        if (!request.OnlyCounts)
+        Routes?.AddProblemsTo(status);
+        status.AlertProblems.Add(AlertProblems());
+        status.VolumeProblems.Add(store.Read(view => VolumeProblems.Of(view, time.GetUtcNow())));
+        if (Images is not null)
         {
-            Routes?.AddProblemsTo(status);
-            status.AlertProblems.Add(AlertProblems());
-            status.VolumeProblems.Add(store.Read(view => VolumeProblems.Of(view, time.GetUtcNow())));
+            status.ImageProblems.Add(request.OnlyCounts ? Images.LastProblems : await Images.ProblemsAsync(context.CancellationToken));
         }
-        status.ImageProblems.Add(request.OnlyCounts || Images is null ? [] : await Images.ProblemsAsync(context.CancellationToken));
         return status;
     }
 

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Orchestration.Updates;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
@@ -25,6 +26,7 @@ internal sealed class WhySnapshot(
     private readonly Dictionary<string, Service?> _services = new(StringComparer.Ordinal);
     private readonly Dictionary<string, JobSchedule?> _schedules = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredFailures?> _failures = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, StoredRouteOutage?> _routeOutages = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredCanary?> _canaries = new(StringComparer.Ordinal);
     private readonly Dictionary<string, RevisionView> _revisions = new(StringComparer.Ordinal);
 
@@ -87,6 +89,8 @@ internal sealed class WhySnapshot(
 
     /// <summary>The failures of a service; null if it has had none.</summary>
     public StoredFailures? FailuresOf(Service service) => Once(_failures, service.Id, ServiceFailures.Stored.Find);
+
+    public StoredRouteOutage? RouteOutageOf(Service service) => Once(_routeOutages, service.Id, RouteOutages.Stored.Find);
 
     public RevisionView RevisionsOf(Service service) =>
         _revisions.GetValueOrDefault(service.Id) ?? (_revisions[service.Id] = new(store, this, service));

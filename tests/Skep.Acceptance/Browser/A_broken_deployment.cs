@@ -44,6 +44,10 @@ public sealed class A_broken_deployment(ConsoleCluster console) : IClassFixture<
         await PromoteACanaryAsync(tab, c);
         Assert.Equal(2, hook.Messages.Count);
         Assert.DoesNotMatch("FATAL|broken", alert.ToJsonString());
+
+        await c.CreateAsync("site", Script, "--env", "MODE=good", "--route", "site.test:8080");
+        await tab.FollowAsync("Cluster");
+        await Expect(tab.Card("Needs attention")).ToContainTextAsync("the cluster has no router");
     }
 
     private static async Task DeployAPastedFileFromADraftAsync(ConsoleTab tab)

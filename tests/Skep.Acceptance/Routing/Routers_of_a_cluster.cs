@@ -1,4 +1,5 @@
 using System.Globalization;
+using Docker.Swarmkit.V1;
 using Skep.Acceptance.Faults.Silence;
 using Skep.Acceptance.Harness;
 
@@ -46,6 +47,29 @@ public sealed class Routers_of_a_cluster(RouterCluster fixture) : IClassFixture<
 
         Assert.All(await load, static responses => Assert.NotEmpty(responses));
         Assert.All((await load).SelectMany(static responses => responses), static response => Assert.Matches(@"^(slow|v\d)$", response));
+    }
+
+    [Fact]
+    public async Task Fail_a_revision_that_listens_on_the_wrong_port()
+    {
+        await UntilSaysAsync("healthy", "service", "revisions", "shop");
+        await _c.OkAsync("service", "update", "shop", "--env-add", $"PORT={SkepCluster.FreePort()}", "--detach=false");
+        try
+        {
+            Assert.StartsWith("50", await GetAsync(_c.Manager), StringComparison.Ordinal);
+
+            await UntilSaysAsync("no task is reachable on the routed port", "cluster", "status");
+            await Wait.Until("the leader logs it", () => _c.Manager.Log.Contains("shop: no task is reachable", StringComparison.Ordinal));
+            Assert.Equal(1, await SmallCluster.MetricAsync(_c.Manager, "skep_router_failing_tasks"));
+        }
+        finally
+        {
+            await _c.OkAsync("service", "rollback", "shop", "--to", "last-healthy");
+        }
+        await RouterCluster.UntilServedAsync(_c, _c.Manager);
+
+        Task UntilSaysAsync(string text, params string[] command) => Wait.Until(
+            $"{string.Join(' ', command)} says '{text}'", async () => (await _c.OkAsync(command)).Contains(text), _c.LogsAsync);
     }
 
     [Fact]

@@ -19,6 +19,7 @@ internal sealed class RolloutCluster
 {
     private Func<CancellationToken, Task> _scale = null!;
     private IncidentRecorder _recorder = null!;
+    private RouteOutageRecorder _outages = null!;
     private int _seconds;
 
     public RolloutCluster(Action<ServiceSpec>? change = null, int seed = 1)
@@ -77,6 +78,7 @@ internal sealed class RolloutCluster
         Autoscaler = new(
             Stacks.Store, new(task => Cores(task), _ => Traffic, _ => Lag is { } lag ? (lag, true) : null), Manager.Time, Stacks);
         _scale = Autoscaler.Begin();
+        _outages = new(Stacks.Store, Stacks.Routes.UnreachablePorts, Manager.Time, Stacks);
         _recorder = new(new StoredIncidents(Stacks.Store), Findings, Manager.Time, Stacks);
     }
 
@@ -85,6 +87,7 @@ internal sealed class RolloutCluster
         for (int end = _seconds + seconds; _seconds < end; _seconds++)
         {
             Manager.Run(1);
+            _outages.StepAsync(default).Wait();
             new CanarySupervisor(Stacks.Store, _ => Traffic, Manager.Time, Stacks).StepAsync(default).Wait();
             _recorder.StepAsync(default).Wait();
             if (_seconds % UsageLimits.PeriodSeconds == 0)

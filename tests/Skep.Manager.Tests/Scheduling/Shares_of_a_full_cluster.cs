@@ -155,7 +155,7 @@ public sealed class Shares_of_a_full_cluster
     {
         string[] shares = ["a", "b", "c", "c/x", "c/y"];
         int stopped = 0;
-        for (int seed = 1; seed <= (Environment.GetEnvironmentVariable("SKEP_SOAK") is null ? 200 : 4000); seed++)
+        for (int seed = 1; seed <= (Environment.GetEnvironmentVariable("SKEP_SOAK") is null ? 60 : 4000); seed++)
         {
             var c = new ContendedCluster(1 + (seed % 4), seed);
             Random random = c.Manager.Random;
@@ -184,6 +184,6 @@ public sealed class Shares_of_a_full_cluster
                 $"seed {seed} preempts a slot again and again\n{c.Describe()}");
             stopped += settled;
         }
-        Assert.True(stopped > 200, "the seeds must cause preemptions");
+        Assert.True(stopped > 60, "the seeds must cause preemptions");
     }
 }

@@ -24,7 +24,7 @@ export function ClusterPage() {
   const nodes = useWatch("Lists/Nodes", seesCluster && TROUBLED);
   const managers = useWatch("Managers/Status", seesCluster && {});
   const status = useWatch("Why/ClusterStatus", seesCluster && { only_counts: true });
-  const others = useOtherTroubles(seesCluster);
+  const others = useOtherTroubles(seesCluster, status.response);
   const canStart = useRights().has("OPERATOR") && status.response && !status.response.services;
   const needed = seesCluster ? [services, nodes, managers, status, ...others.watched] : [services];
   const isReady = needed.every(({ response, error }) => response ?? error);

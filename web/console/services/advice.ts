@@ -11,6 +11,7 @@ export const TABS_FOR: Partial<Record<Reason_Kind, (readonly [title: string, tab
   GIVEN_UP: [logs, edit],
   UPDATE_PAUSED: [logs, edit],
   RUN_FAILED: [logs, edit],
+  ROUTE: [logs, edit],
   IMAGE: [edit],
   REJECTED: [edit],
   NOT_STARTED: [edit],

@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.VolumeOperations;
 using Skep.Specs;
+using Skep.Specs.Schedules;
 using Skep.V1;
 using State = Skep.V1.Revision.Types.State;
 
@@ -21,11 +22,14 @@ internal static class RevisionHealth
         revision.State == State.Healthy && now - revision.HealthyAt.ToDateTimeOffset() >= Probation;
 
     /// <summary>Updates the revision's state.</summary>
-    public static void Judge(Revision revision, Service service, SwarmTask[] tasks, Func<SwarmTask, Node?> nodeOf, DateTimeOffset now)
+    public static void Judge(
+        Revision revision, Service service, SwarmTask[] tasks, Func<SwarmTask, Node?> nodeOf, StoredRouteOutage? outage, DateTimeOffset now)
     {
         var check = new DirtyCheck(service);
         List<SwarmTask> current = [.. tasks.Where(t => t.DesiredState < TaskState.Remove && service.IsCurrent(t) && Counts(t, nodeOf(t)))];
-        if (FailureOf(service, current, revision.CreatedAt.ToDateTimeOffset(), now) is { } failure)
+        string? failure = FailureOf(service, current, revision.CreatedAt.ToDateTimeOffset(), now)
+            ?? (outage?.Revision == revision.Number ? RouteOutages.Describe(outage) : null);
+        if (failure is not null)
         {
             (revision.State, revision.Message, revision.HealthyAt) = (State.Failed, failure, null);
         }

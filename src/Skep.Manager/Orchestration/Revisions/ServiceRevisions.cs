@@ -86,7 +86,9 @@ internal static class ServiceRevisions
         }
         if (!RevisionHealth.IsSettled(record.Revisions[0], now))
         {
-            RevisionHealth.Judge(record.Revisions[0], service, [.. tx.TasksByService(service.Id)], t => tx.Get<Node>(t.NodeId), now);
+            StoredRouteOutage? outage = RouteOutages.Stored.Find(tx, service.Id);
+            RevisionHealth.Judge(
+                record.Revisions[0], service, [.. tx.TasksByService(service.Id)], t => tx.Get<Node>(t.NodeId), outage, now);
         }
         return record;
     }

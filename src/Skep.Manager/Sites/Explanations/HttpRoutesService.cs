@@ -79,6 +79,10 @@ public sealed partial class HttpRoutesService(ClusterStore store, TimeProvider t
 
     internal IEnumerable<SiteCertificateStatus> TroubledCertificates() => RouteFindings.TroubledCertificates(Facts());
 
+    /// <inheritdoc cref="RouteFindings.UnreachablePorts"/>
+    internal Dictionary<string, uint> UnreachablePorts() =>
+        Connected().Any(static r => r.Latest.FailingTasks.Count > 0) ? RouteFindings.UnreachablePorts(Facts()).ToDictionary() : [];
+
     private RouteFacts Facts()
     {
         (IStoreLists lists, DateTimeOffset now) = (store.CaptureLists(), time.GetUtcNow());

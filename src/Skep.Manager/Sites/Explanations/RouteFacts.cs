@@ -116,6 +116,14 @@ internal sealed class RouteFacts(
             var all => $"routers cannot reach {all.Count} tasks, such as {all[0].Name}: {all[0].Problem}",
         };
 
+    /// <summary>Whether routers fail on a port of all serving tasks. Tasks on unresponsive nodes alone are the nodes' problem.</summary>
+    public bool IsFailing(Service service, uint port)
+    {
+        SwarmTask[] serving = Array.FindAll(tasksOf(service.Id), t => RoutedTasks.IsServing(t, Nodes.GetValueOrDefault(t.NodeId)));
+        return Array.TrueForAll(serving, t => Failing.Contains((t.Id, port)))
+            && Array.Exists(serving, t => Nodes.GetValueOrDefault(t.NodeId)?.Status?.State == NodeStatus.Types.State.Ready);
+    }
+
     private List<ExplainRouteResponse.Types.Task> FindTasks(Service service, uint port) =>
     [
         .. from task in tasksOf(service.Id)

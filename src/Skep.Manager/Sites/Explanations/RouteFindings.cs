@@ -48,6 +48,12 @@ internal static class RouteFindings
         .Where(c => facts.ProblemOf(c) is not null && (facts.Routers.Count > 0 || c.Host == facts.Index.Settings.ConsoleHost))
         .OrderBy(static c => c.Host, StringComparer.Ordinal);
 
+    /// <summary>The first port of each service on which routers reach no task.</summary>
+    public static IEnumerable<(string ServiceId, uint Port)> UnreachablePorts(RouteFacts facts) =>
+        from service in facts.Services
+        from port in PortsOf(facts.ReportedRoutesOf(service)).Where(port => facts.IsFailing(service, port)).Take(1)
+        select (service.Id, port);
+
     /// <summary>One text for each route that routers do not serve, whatever its tasks.</summary>
     public static IEnumerable<(Service Service, string Problem)> Unserved(RouteFacts facts) =>
         from service in facts.Services

@@ -76,8 +76,9 @@ internal sealed record CanaryVerdict(CanaryStep Step, string Message, bool IsHea
             return new(CanaryStep.Wait, $"{UpdateStates.CanaryPrefix}a router cannot reach a canary");
         }
         string? awaited = policy.PromoteAfter is not { } after ? $"a promotion until {started + policy.Deadline:u}"
+            : traffic is not null && hasOldErrors ? $"{started + TrafficMemory:u}, when the errors of the previous canaries expire"
             : now < since + after ? $"the automatic promotion at {since + after:u}"
-            : traffic is not null && (hasOldErrors || !traffic.IsComplete || now < since + MinTrafficTime) ? "the routers to report errors"
+            : traffic is not null && (!traffic.IsComplete || now < since + MinTrafficTime) ? "the routers to report errors"
             : null;
         return new(awaited is null ? CanaryStep.Promote : CanaryStep.Wait, $"{UpdateStates.CanaryPrefix}healthy, awaiting {awaited}", true);
     }

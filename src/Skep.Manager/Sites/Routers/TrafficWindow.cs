@@ -77,10 +77,14 @@ internal sealed class TrafficWindow
     public Func<string, ServiceTraffic> ByService(IReadOnlyCollection<string> routers, bool isOneDown, TimeSpan now)
     {
         bool HasReported(string id) => _routers.GetValueOrDefault(id) is [_, .., var last] && now - last.ReportedAt < 2 * SlotLength;
-        var none = new ServiceTraffic(IsComplete: routers.Count > 0 && routers.All(HasReported));
+        bool haveReported = routers.Count > 0 && routers.All(HasReported);
+        var none = new ServiceTraffic(IsComplete: haveReported && !isOneDown);
         Dictionary<string, ServiceTraffic> sums = [];
-        foreach (List<Slot> slots in _routers.Values)
+        foreach ((string nodeId, List<Slot> slots) in _routers)
         {
+            // The last requests of a router that is down say nothing about the present.
+            bool isCurrent = haveReported && routers.Contains(nodeId);
+
             // A router's first report after a pause can have the requests of a long time.
             double seconds = Math.Max(SecondsOf(slots, now), Length.TotalSeconds / 2);
             foreach (((string serviceId, _), Counts counts) in slots.SelectMany(static slot => slot.Routes))
@@ -91,10 +95,11 @@ internal sealed class TrafficWindow
                     Requests = sum.Requests + counts.Requests,
                     Errors = sum.Errors + counts.Errors,
                     PerSecond = sum.PerSecond + (counts.Requests / seconds),
+                    IsComplete = sum.IsComplete || (isCurrent && counts.Requests > 0),
                 };
             }
         }
-        return serviceId => sums.GetValueOrDefault(serviceId, isOneDown ? new() : none);
+        return serviceId => sums.GetValueOrDefault(serviceId, none);
     }
 
     // The time since a report was due counts as time without requests.

@@ -35,6 +35,18 @@ public sealed class Reports_of_routers
         Assert.Equal(new(), _window.Of("", "", At(70)));
     }
 
+    [Theory]
+    [InlineData("down", false)]
+    [InlineData("up", true)]
+    public void Are_complete_without_a_router_only_if_another_gets_requests(string busy, bool isComplete)
+    {
+        _window.Add("up", Report(10), At(10));
+        _window.Add(busy, Report(10, new Traffic { Requests = 100 }), At(10));
+        _window.Add("up", Report(10), At(20));
+
+        Assert.Equal(isComplete, _window.ByService(["up"], isOneDown: true, At(25))("").IsComplete);
+    }
+
     [Fact]
     public void Yield_finite_results_whatever_their_numbers()
     {

@@ -138,6 +138,7 @@ public sealed class ManagerParts : IAsyncDisposable
             TroubledStacks = () => StoredDeployments.Troubled(store),
             ScalingNotes = autoscaler.NotesOf,
             AlertProblems = Alerts.Problems,
+            IsDiskFull = () => members.IsDiskFull,
         };
         Rollouts = new RolloutsService(store, Why, time);
         Stacks = new StacksService(store, fleet, Why, time, logs.CreateLogger<StacksService>());

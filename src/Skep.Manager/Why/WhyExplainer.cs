@@ -46,6 +46,9 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
     /// <summary>What the autoscaler has decided for a service.</summary>
     internal Func<Service, IEnumerable<Reason>> ScalingNotes { get; init; } = static _ => [];
 
+    /// <summary>Whether this manager's log has no space, so that it cannot store what agents report.</summary>
+    internal Func<bool> IsDiskFull { get; init; } = static () => false;
+
     /// <summary>The receivers that do not accept alerts.</summary>
     internal Func<IEnumerable<string>> AlertProblems { get; init; } = static () => [];
 
@@ -94,6 +97,14 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         {
             // Tasks that have started do not need the image.
             (explanation.Reasons.Count > 0 ? explanation.Reasons : explanation.Notes).Insert(0, image);
+        }
+        if (IsDiskFull())
+        {
+            explanation.Reasons.Insert(0, new()
+            {
+                Summary = "the manager's disk is full, so the states of tasks are out of date",
+                Mend = "Free space for its state directory.",
+            });
         }
         if (request.WithOutput && Outputs is not null)
         {

@@ -53,6 +53,9 @@ public sealed class StorageTests
         Assert.Matches("Error: .*(no space|full|room)", refused.Errors);
         Assert.True(c.Manager.Runs, c.Manager.Log);
         Assert.Contains("first", await c.OkAsync("service", "ls"), StringComparison.Ordinal);
+        await Wait.Until(
+            "why names the disk",
+            async () => (await c.OkAsync("service", "why", "first")).Contains("disk is full", StringComparison.Ordinal));
 
         await c.Manager.KillAsync();
         int said = c.Manager.Log.Length;

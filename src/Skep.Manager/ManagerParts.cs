@@ -37,7 +37,6 @@ using Skep.Manager.VolumeOperations;
 using Skep.Manager.Volumes;
 using Skep.Manager.Watch;
 using Skep.Manager.Why;
-using Skep.Specs.Schedules;
 using Skep.Store;
 using Skep.Store.Durability;
 using Skep.Store.Groups;

@@ -4,7 +4,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Docker.Swarmkit.V1;
 using Skep.Api;
-using Skep.Manager.VolumeOperations;
 using Skep.V1;
 
 namespace Skep.Manager.Alerts;

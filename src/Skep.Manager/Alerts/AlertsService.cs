@@ -5,9 +5,7 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Incidents;
-using Skep.Manager.Sites.Acme;
 using Skep.Specs.Flags;
-using Skep.Specs.Schedules;
 using Skep.Store;
 using Skep.V1;
 

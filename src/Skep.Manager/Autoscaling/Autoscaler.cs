@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Orchestration.Revisions;
-using Skep.Manager.VolumeOperations;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Notations;

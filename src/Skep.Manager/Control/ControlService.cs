@@ -4,7 +4,6 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Membership;
-using Skep.Manager.VolumeOperations;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Contract = Docker.Swarmkit.V1.Control;

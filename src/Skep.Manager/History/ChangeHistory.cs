@@ -4,7 +4,6 @@ using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Loops;
-using Skep.Manager.VolumeOperations;
 using Skep.Store;
 using Skep.V1;
 

@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Health;
 using Skep.Manager.Orchestration;
-using Skep.Manager.Sites.Acme;
 using Skep.Manager.VolumeOperations;
 using Skep.Store;
 using Skep.V1;

@@ -1,7 +1,5 @@
 using System.Text;
 using Google.Protobuf.WellKnownTypes;
-using Skep.Manager.Sites.Acme;
-using Skep.Specs.Schedules;
 using Skep.V1;
 
 namespace Skep.Manager.Incidents;

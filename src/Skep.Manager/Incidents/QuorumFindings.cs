@@ -1,5 +1,4 @@
 using Skep.Api;
-using Skep.Manager.Sites.Acme;
 using Skep.V1;
 
 namespace Skep.Manager.Incidents;

@@ -1,7 +1,5 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration;
-using Skep.Manager.Sites.Acme;
-using Skep.Manager.VolumeOperations;
 using Skep.Manager.Why;
 using Skep.Specs;
 using Skep.V1;

@@ -3,7 +3,6 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Health;
 using Skep.Manager.History;
-using Skep.Manager.VolumeOperations;
 using Skep.Manager.Why;
 using Skep.Store;
 using Skep.V1;

@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Health;
 using Skep.Manager.Orchestration;
-using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
 using Skep.V1;
 using State = Docker.Swarmkit.V1.NodeStatus.Types.State;

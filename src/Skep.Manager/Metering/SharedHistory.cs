@@ -1,6 +1,5 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
-using Skep.Manager.VolumeOperations;
 using Skep.Store;
 using Skep.V1;
 

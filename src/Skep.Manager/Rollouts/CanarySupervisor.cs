@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Updates;
 using Skep.Manager.Sites.Routers;
-using Skep.Manager.VolumeOperations;
 using Skep.Specs.Routes;
 using Skep.Store;
 using Skep.V1;

@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Sites.Routers;
-using Skep.Manager.VolumeOperations;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Notations;

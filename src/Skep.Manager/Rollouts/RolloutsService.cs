@@ -4,9 +4,7 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Orchestration.Updates;
-using Skep.Manager.VolumeOperations;
 using Skep.Manager.Why;
-using Skep.Specs.Schedules;
 using Skep.Store;
 using Skep.V1;
 

@@ -1,6 +1,5 @@
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling.Contention;
-using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
 
 namespace Skep.Manager.Scheduling;

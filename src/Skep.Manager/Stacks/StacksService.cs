@@ -4,7 +4,6 @@ using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Listing;
 using Skep.Manager.Scheduling;
-using Skep.Manager.VolumeOperations;
 using Skep.Manager.Why;
 using Skep.Specs.Stacks;
 using Skep.Store;

@@ -1,7 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
-using Skep.Manager.VolumeOperations;
 using Skep.Manager.Why;
 using Skep.Specs;
 using Skep.Specs.Convergence;

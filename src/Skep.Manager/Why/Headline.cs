@@ -2,9 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
-using Skep.Manager.VolumeOperations;
 using Skep.Specs;
-using Skep.Specs.Schedules;
 using Skep.V1;
 using RowState = Skep.V1.ServiceRow.Types.State;
 

@@ -9,7 +9,6 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Sites.Explanations;
 using Skep.Manager.VolumeOperations;
-using Skep.Specs.Schedules;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;

@@ -5,7 +5,6 @@ using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Orchestration.Updates;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
-using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;

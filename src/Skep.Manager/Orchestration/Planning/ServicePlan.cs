@@ -1,6 +1,5 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration.Updates;
-using Skep.Manager.VolumeOperations;
 using Skep.V1;
 
 namespace Skep.Manager.Orchestration;

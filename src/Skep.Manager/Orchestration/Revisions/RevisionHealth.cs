@@ -1,9 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
-using Skep.Manager.VolumeOperations;
 using Skep.Specs;
-using Skep.Specs.Schedules;
 using Skep.V1;
 using State = Skep.V1.Revision.Types.State;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
-using Skep.Manager.VolumeOperations;
 using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;

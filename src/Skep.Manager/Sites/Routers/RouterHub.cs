@@ -3,7 +3,6 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Loops;
-using Skep.Manager.VolumeOperations;
 using Skep.Store;
 using Skep.V1;
 

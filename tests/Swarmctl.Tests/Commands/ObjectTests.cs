@@ -65,9 +65,18 @@ public sealed class ObjectTests : IAsyncLifetime
     [InlineData(
         "cluster update default --rotate-join-token worker",
         "SWMTKN-1-3fnuhdbqznavj2znk48232lqbauvqo33251bpt8wddg9qw0bdl-31n55h9xy3nxsbi24bwqet3xh\n")]
-    [InlineData("version", "swarmctl skep 0.3.0\n")]
-    [InlineData("--version", "swarmctl skep 0.3.0\n")]
     public async Task Writes(string command, string output) => Assert.Equal(output, (await RunAsync(command)).Succeeds().Output);
+
+    [Theory]
+    [InlineData("version")]
+    [InlineData("--version")]
+    public async Task Prints_its_version(string command)
+    {
+        string output = (await RunAsync(command)).Succeeds().Output;
+
+        Assert.Equal($"swarmctl skep {Skep.Api.SkepMark.Version}\n", output);
+        Assert.Matches(@"^swarmctl skep \d+\.\d+\.\d+", output);
+    }
 
     [Theory]
     [InlineData("network inspect back", @"Subnet +: 10\.1\.0\.0/24\n(.*\n)*Services: *\n  redis: *\n")]

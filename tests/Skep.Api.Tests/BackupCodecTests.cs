@@ -22,12 +22,17 @@ public sealed class BackupCodecTests
 
     // Sizes around the bounds of chunks, and what lies between them.
     private static readonly int[] Bounds = [0, 1, 65_535, 65_536, 65_537, 131_072, 200_000];
-    private static readonly Gen<byte[]> Contents = Gen.OneOf(Gen.Int[0, 300], Gen.Int[0, Bounds.Length - 1].Select(i => Bounds[i])).Select(
-        n => System.Security.Cryptography.RandomNumberGenerator.GetBytes(n));
+    private static readonly Gen<byte[]> Contents =
+        Gen.OneOf(Gen.Int[0, 300], Gen.OneOfConst(Bounds)).Select(Gen.Int, static (length, seed) =>
+        {
+            byte[] content = new byte[length];
+            new Random(seed).NextBytes(content);
+            return content;
+        });
 
     [Fact]
     public void A_backup_is_read_unchanged_however_its_writes_were_split() =>
-        Gen.Select(Contents, Gen.Int[1, 100_000]).Sample((content, step) =>
+        Gen.Select(Contents, Gen.Int[1, 100_000]).ForAll((content, step) =>
         {
             byte[] file = Write(content, Key, step);
             using var reader = BackupDecryptingStream.Open(new MemoryStream(file), _ => Key);
@@ -37,7 +42,7 @@ public sealed class BackupCodecTests
 
     [Fact]
     public void Any_flipped_bit_is_refused() =>
-        Gen.Select(Contents, Gen.Double[0, 1], Gen.Int[0, 7]).Sample((content, where, bit) =>
+        Gen.Select(Contents, Gen.Double[0, 1], Gen.Int[0, 7]).ForAll((content, where, bit) =>
         {
             byte[] file = Write(content, Key);
             file[(int)Math.Min(file.Length - 1, where * file.Length)] ^= (byte)(1 << bit);
@@ -59,7 +64,7 @@ public sealed class BackupCodecTests
 
     [Fact]
     public void A_truncated_file_is_refused_at_any_length() =>
-        Gen.Select(Contents, Gen.Double[0, 1]).Sample((content, where) =>
+        Gen.Select(Contents, Gen.Double[0, 1]).ForAll((content, where) =>
         {
             byte[] file = Write(content, Key);
             return IsRefused(file[..(int)Math.Min(file.Length - 1, where * file.Length)]);

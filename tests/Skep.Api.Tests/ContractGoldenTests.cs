@@ -15,7 +15,7 @@ public sealed class ContractGoldenTests
     public void The_contracts_are_what_the_golden_file_says()
     {
         string actual = Describe();
-        string path = Path.Combine(SourceDirectory(), GoldenName);
+        string path = Path.Combine(Repository.Root, "tests", "Skep.Api.Tests", GoldenName);
         if (Environment.GetEnvironmentVariable("SKEP_ACCEPT") == "1")
         {
             File.WriteAllText(path, actual);
@@ -90,18 +90,5 @@ public sealed class ContractGoldenTests
         return !field.IsRepeated ? type
             : field.FieldType is FieldType.Message or FieldType.String or FieldType.Bytes ? $"repeated {type}"
             : $"repeated {type} {(field.IsPacked ? "packed" : "unpacked")}";
-    }
-
-    // Beside this file, which the repository holds.
-    private static string SourceDirectory()
-    {
-        for (DirectoryInfo? directory = new(AppContext.BaseDirectory); directory is not null; directory = directory.Parent)
-        {
-            if (File.Exists(Path.Combine(directory.FullName, "Skep.slnx")))
-            {
-                return Path.Combine(directory.FullName, "tests", "Skep.Api.Tests");
-            }
-        }
-        throw new InvalidOperationException("the repository's folder was not found above the test");
     }
 }

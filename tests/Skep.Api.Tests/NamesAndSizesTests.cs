@@ -50,7 +50,7 @@ public sealed class GoDurationTests
     public void Is_refused_when_it_is_none(string? text) => Assert.False(GoDuration.TryParse(text, out _));
 
     [Fact]
-    public void What_is_written_is_read_again() => Gen.Long.Sample(ns =>
+    public void What_is_written_is_read_again() => Gen.Long.ForAll(ns =>
         ns == long.MinValue || (GoDuration.TryParse(GoDuration.Format(ns), out Google.Protobuf.WellKnownTypes.Duration? read)
             && GoDuration.ToNanoseconds(read) == ns));
 

@@ -24,10 +24,9 @@ public sealed class Manual_pages
         Assert.DoesNotContain(Manual.PagesOf(Tool()), static p => p.Text.Contains("secret", StringComparison.Ordinal));
 
     [Fact]
-    [Integration]
+    [Needs("groff-base")]
     public async Task Are_shown_by_man_without_a_warning()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/groff"), "groff is not installed");
         foreach ((_, string text) in Manual.PagesOf(Tool()))
         {
             using Process groff = Process.Start(new ProcessStartInfo("groff", ["-man", "-Tutf8", "-Kutf8", "-ww", "-P-cbou"])

@@ -5,7 +5,7 @@ using Skep.Coordination.Client.Tests.Infrastructure;
 
 namespace Skep.Coordination.Client.Tests;
 
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class Connections_by_tls(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

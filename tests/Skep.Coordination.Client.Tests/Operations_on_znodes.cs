@@ -3,7 +3,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Client.Tests;
 
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class Operations_on_znodes(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

@@ -8,20 +8,14 @@ using Skep.Jute;
 namespace Skep.Coordination.Client.Tests;
 
 /// <summary>What the package's README shows, compiled and run; a test holds the two to each other.</summary>
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class SampleTests(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]
     public void The_readme_shows_what_runs_here()
     {
-        string directory = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(directory, "Skep.slnx")))
-        {
-            directory = Path.GetDirectoryName(directory)
-                ?? throw new InvalidOperationException("the tests do not run below the directory of Skep.slnx");
-        }
-        string here = Trimmed(File.ReadAllText(Path.Combine(directory, "tests/Skep.Coordination.Client.Tests/SampleTests.cs")));
-        string[] parts = File.ReadAllText(Path.Combine(directory, "src/Skep.Coordination.Client/README.md")).Split("```");
+        string here = Trimmed(File.ReadAllText(Path.Combine(Repository.Root, "tests/Skep.Coordination.Client.Tests/SampleTests.cs")));
+        string[] parts = File.ReadAllText(Path.Combine(Repository.Root, "src/Skep.Coordination.Client/README.md")).Split("```");
         string[] fences = [.. parts.Where((part, i) => i % 2 == 1 && !part.StartsWith("json", StringComparison.Ordinal))];
         Assert.Equal(10, fences.Length);
         Assert.All(fences, f => Assert.Contains(Trimmed(f["csharp\n".Length..]), here, StringComparison.Ordinal));

@@ -3,7 +3,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Client.Tests;
 
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class Sessions_over_reconnects(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

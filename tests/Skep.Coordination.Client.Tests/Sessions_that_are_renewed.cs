@@ -7,7 +7,7 @@ namespace Skep.Coordination.Client.Tests;
 /// <summary>
 /// A client with <see cref="CoordinationClientOptions.RenewSession"/> continues after its session, and tells what went with it.
 /// </summary>
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class Sessions_that_are_renewed(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

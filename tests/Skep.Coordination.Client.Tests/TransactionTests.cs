@@ -3,7 +3,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Client.Tests;
 
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class TransactionTests(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

@@ -5,7 +5,7 @@ using Skep.Coordination.Client.Tests.Infrastructure;
 
 namespace Skep.Coordination.Client.Tests;
 
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class What_is_measured(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

@@ -52,7 +52,7 @@ public sealed class Snapshots_of_ZooKeeper
     });
 
     [Fact]
-    public void What_is_written_is_read_again() => ATree.Sample(static tree =>
+    public void What_is_written_is_read_again() => ATree.ForAll(static tree =>
     {
         StoredTree read = SnapshotReader.Read(new MemoryStream(Write(tree)), 5);
         Assert.Equal(Describe(tree), Describe(read));
@@ -60,7 +60,7 @@ public sealed class Snapshots_of_ZooKeeper
     }, iter: 300);
 
     [Fact]
-    public void Every_changed_byte_and_every_truncation_is_detected() => ATree.Sample(static tree =>
+    public void Every_changed_byte_and_every_truncation_is_detected() => ATree.ForAll(static tree =>
     {
         byte[] good = Write(tree);
         for (int i = 0; i < good.Length; i++)
@@ -146,7 +146,7 @@ public sealed class Snapshots_of_ZooKeeper
     }
 
     [Fact]
-    public void Snappy_garbage_is_refused_as_such() => Gen.Byte.Array[1, 60].Sample(static bytes =>
+    public void Snappy_garbage_is_refused_as_such() => Gen.Byte.Array[1, 60].ForAll(static bytes =>
     {
         try
         {

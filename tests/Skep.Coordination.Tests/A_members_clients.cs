@@ -173,7 +173,7 @@ public sealed class A_members_clients
                     + "the limit is 2000; "
                     + "send smaller requests, or raise --coordination-max-buffer-bytes on all managers and "
                     + "jute.maxbuffer on the clients"],
-            group.Log.Lines);
+            group.Log.FullLines);
     }
 
     [Fact]

@@ -13,6 +13,7 @@ public sealed class Blobs_of_nodes
     [InlineData(1, 200)]
     [InlineData(2, 3_000)]
     [InlineData(3, 40_000)]
+    [Slow]
     public void What_nodes_have_stays_theirs_whatever_is_written_freed_and_taken_back(int seed, int longest)
     {
         var random = new Random(seed);

@@ -49,6 +49,7 @@ public sealed class Bytes_of_any_kind
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Slow]
     public void In_a_session_get_a_response_or_close_only_their_own_connection(int seed)
     {
         var chance = new Random(seed);
@@ -77,7 +78,7 @@ public sealed class Bytes_of_any_kind
     [Fact]
     public void Instead_of_a_session_end_the_connection_or_begin_one()
     {
-        var chance = new Random(3);
+        var chance = new Random(Seeds.First + 3);
         byte[] asked = Of(default, new ConnectRequest(0, 0, 10_000, 0, new byte[16], false)).Body;
         for (int i = 0; i < 5_000; i++)
         {

@@ -44,11 +44,11 @@ public sealed class Clients_of_a_port_with_TLS : IAsyncDisposable
     {
         using TcpClient client = await ConnectAsync();
         await client.GetStream().WriteAsync(Convert.FromHexString(bytes), _timeout.Token);
-        await _group.Log.First.WaitAsync(_timeout.Token);
+        await _group.Log.NextAsync();
         Assert.Matches(
             @"^Warning: The coordination client at 127\.0\.0\.1:\d+ was rejected: it uses plaintext, but this port requires TLS; "
                 + "enable TLS in the client ",
-            Assert.Single(_group.Log.Lines));
+            Assert.Single(_group.Log.FullLines));
     }
 
     [Fact]
@@ -61,9 +61,9 @@ public sealed class Clients_of_a_port_with_TLS : IAsyncDisposable
         }
         using TcpClient client = await ConnectAsync();
         await client.GetStream().WriteAsync((byte[])[0x16, 3, 1, 0, 5, .. "hello"u8], _timeout.Token);
-        await _group.Log.First.WaitAsync(_timeout.Token);
+        await _group.Log.NextAsync();
         Assert.Matches(
-            @"was rejected: its TLS handshake failed \(.+\); use TLS 1\.2 or 1\.3$", Assert.Single(_group.Log.Lines));
+            @"was rejected: its TLS handshake failed \(.+\); use TLS 1\.2 or 1\.3$", Assert.Single(_group.Log.FullLines));
     }
 
     private async Task<TcpClient> ConnectAsync()

@@ -10,6 +10,7 @@ public sealed class Multis_that_fail
     [InlineData(1, 100)]
     [InlineData(2, 5_000)]
     [InlineData(3, 60_000)]
+    [Slow]
     public void Leave_nothing_behind_and_take_nothing_along_while_what_is_freed_is_won_back(int seed, int longest)
     {
         var random = new Random(seed);

@@ -89,7 +89,7 @@ public sealed class Proofs_by_SASL
         Assert.Equal(new ReplyHeader(7, 0, (int)ErrorCode.AuthFailed), header);
         Assert.Equal([0xFF, 0xFF, 0xFF, 0xFF], body);
         Assert.Equal(ConnectionState.Closing, client.State);
-        Assert.Contains(_group.Log.Lines, l => l.Contains(why, StringComparison.Ordinal));
+        Assert.Contains(_group.Log.FullLines, l => l.Contains(why, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class Proofs_by_SASL
             Step(client, Answer(Challenged(client), "bee", $"guess {i}"));
         }
         Assert.Equal(3, _group.Member.Look(static v => v.Stats.AuthFailures));
-        Assert.Single(_group.Log.Lines);
+        Assert.Single(_group.Log.FullLines);
     }
 
     [Fact]

@@ -113,7 +113,7 @@ public sealed class QuotaTests
         Assert.Equal(
             ["Warning: The quota of /a is exceeded: a write results in 2 count, the hard limit is 1; it was rejected (0 such writes "
             + "since the last message)"],
-            group.Log.Lines);
+            group.Log.FullLines);
     }
 
     private void Limit(string path, string limits)

@@ -27,7 +27,7 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
     private readonly Listener _listener;
 
     /// <summary>What the log has of clients that were rejected.</summary>
-    private IEnumerable<string> Rejections => _group.Log.Lines.Select(static l => Port().Replace(l, ":#"));
+    private IEnumerable<string> Rejections => _group.Log.FullLines.Select(static l => Port().Replace(l, ":#"));
 
     public Who_is_taken_in() => _listener = new Listener(Options, _group.Member, NullLogger.Instance);
 
@@ -72,11 +72,7 @@ public sealed partial class Who_is_taken_in : IAsyncDisposable
         using Socket silent = await ConnectAsync("127.0.0.1");
         using Socket slow = await ConnectAsync("127.0.0.1");
         await slow.SendAsync(new byte[] { 0, 0, 0, 44, 0 }, _timeout.Token);
-        using var look = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (_group.Member.Look(static v => v.Connections.Count) < 3)
-        {
-            await look.WaitForNextTickAsync(_timeout.Token);
-        }
+        await Poll.UntilAsync(() => _group.Member.Look(static v => v.Connections.Count) >= 3);
         _group.Tick(HandshakeMs);
         Assert.Equal(3, _group.Member.Look(static v => v.Connections.Count(static c => c.State < ConnectionState.Closing)));
 

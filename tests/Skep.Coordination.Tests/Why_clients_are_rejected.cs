@@ -24,7 +24,7 @@ public sealed class Why_clients_are_rejected
         Connection connection = _group.Accept();
         _group.Send(connection, Convert.FromHexString(bytes));
         Assert.Equal(ConnectionState.Closing, connection.State);
-        Assert.Equal([Client + why], _group.Log.Lines);
+        Assert.Equal([Client + why], _group.Log.FullLines);
     }
 
     [Fact]
@@ -35,9 +35,9 @@ public sealed class Why_clients_are_rejected
             _group.Send(_group.Accept(), "GET / HTTP/1.1"u8.ToArray());
             _group.NowMs += 20_000;
         }
-        string line = Assert.Single(_group.Log.Lines);
+        string line = Assert.Single(_group.Log.FullLines);
         _group.Send(_group.Accept(), "GET / HTTP/1.1"u8.ToArray());
-        Assert.Equal([line, line + " (2 more since the last message)"], _group.Log.Lines);
+        Assert.Equal([line, line + " (2 more since the last message)"], _group.Log.FullLines);
     }
 
     [Fact]
@@ -50,10 +50,10 @@ public sealed class Why_clients_are_rejected
         {
             refusals.Report($"{i}", $"{i}:1", "wrong", "fix");
         }
-        Assert.Equal(100, log.Lines.Count);
+        Assert.Equal(100, log.FullLines.Count);
         nowMs += 60_000;
         refusals.Report("1199", "1199:1", "wrong", "fix");
-        Assert.Equal(101, log.Lines.Count);
+        Assert.Equal(101, log.FullLines.Count);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class Why_clients_are_rejected
         _group.ApplyAll();
         Assert.Equal(ConnectionState.Closing, connection.State);
         Assert.Matches(
-            @"it has seen zxid 0x7777, but the last zxid here is 0x\w+: .*; restart the client", Assert.Single(_group.Log.Lines));
+            @"it has seen zxid 0x7777, but the last zxid here is 0x\w+: .*; restart the client", Assert.Single(_group.Log.FullLines));
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class Why_clients_are_rejected
             [Client
                 + "it sent a password over an unencrypted connection; connect with TLS, or start swarmd with "
                 + "--coordination-insecure on a trusted network"],
-            group.Log.Lines);
+            group.Log.FullLines);
     }
 
     [Fact]
@@ -93,6 +93,6 @@ public sealed class Why_clients_are_rejected
         Assert.Equal(
             [Client + "its session was not committed by a quorum of managers within 15 s; "
                 + "check that a majority of the managers are running and can reach each other"],
-            _group.Log.Lines);
+            _group.Log.FullLines);
     }
 }

@@ -11,7 +11,7 @@ public sealed class Any_stream_of_requests
     [Fact]
     public void Becomes_as_many_requests_in_whatever_pieces_it_comes()
     {
-        for (int seed = 0; seed < Streams; seed++)
+        foreach (int seed in Seeds.Take(Streams))
         {
             var random = new Random(seed);
             byte[] stream = [.. Enumerable.Range(0, Requests).SelectMany(_ => Any(random))];
@@ -28,7 +28,7 @@ public sealed class Any_stream_of_requests
     public void Names_nothing_of_others_in_requests_that_draw_or_look()
     {
         byte[] opcodes = [4, 8, 10, 12, 54, 60, 61, 62, 64, 70, 72, 73, 76];
-        for (int seed = 0; seed < Streams; seed++)
+        foreach (int seed in Seeds.Take(Streams))
         {
             var random = new Random(seed);
             byte opcode = opcodes[random.Next(opcodes.Length)];
@@ -42,7 +42,7 @@ public sealed class Any_stream_of_requests
     [Fact]
     public void Or_of_bytes_that_are_none_ends_with_a_reason()
     {
-        for (int seed = 0; seed < Streams; seed++)
+        foreach (int seed in Seeds.Take(Streams))
         {
             byte[] bytes = new byte[5_000];
             new Random(seed).NextBytes(bytes);

@@ -174,7 +174,7 @@ public sealed class Services_and_tasks : TestApi
     }
 
     [Fact]
-    [Integration]
+    [Slow]
     public async Task Are_listed_in_a_cluster_of_150_000_tasks()
     {
         const int Count = 150_000;

@@ -13,7 +13,7 @@ namespace Skep.EngineApi.Tests;
 
 public sealed class Specs_in_JSON
 {
-    private const int Seeds = 300;
+    private static readonly int SeedCount = Seeds.For(300, 500, 5_000);
 
     [Fact]
     public void Have_every_field_of_a_service_mapped_or_preserved() => Assert.Equal(
@@ -46,9 +46,10 @@ public sealed class Specs_in_JSON
     }
 
     [Fact]
+    [Slow]
     public void Come_back_unchanged_in_every_version()
     {
-        for (int seed = 0; seed < Seeds; seed++)
+        foreach (int seed in Seeds.Take(SeedCount))
         {
             ServiceSpec stored = RandomSpec(seed);
 
@@ -87,9 +88,10 @@ public sealed class Specs_in_JSON
     }
 
     [Fact]
+    [Slow]
     public void Come_back_with_the_same_task_spec_after_defaults_were_inserted()
     {
-        for (int seed = 0; seed < Seeds; seed++)
+        foreach (int seed in Seeds.Take(SeedCount))
         {
             ServiceSpec stored = RandomSpec(seed);
 
@@ -101,11 +103,12 @@ public sealed class Specs_in_JSON
     }
 
     [Fact]
+    [Slow]
     public void Show_what_an_update_sent_whatever_was_stored_before()
     {
-        for (int seed = 0; seed < Seeds; seed++)
+        foreach (int seed in Seeds.Take(SeedCount))
         {
-            (ServiceSpec stored, ServiceSpec wanted) = (RandomSpec(seed), RandomSpec(seed + Seeds));
+            (ServiceSpec stored, ServiceSpec wanted) = (RandomSpec(seed), RandomSpec(seed + SeedCount));
             if (stored.Task.Container is null || wanted.Task.Container is null)
             {
                 continue;

@@ -86,11 +86,11 @@ public sealed class Every_record
 
     [Fact]
     public void Reads_as_it_was_written() =>
-        Any.Sample(c => c.Again(c.Bytes, c.Bytes.Length).AsSpan().SequenceEqual(c.Bytes), iter: 5_000, threads: 1);
+        Any.ForAll(c => c.Again(c.Bytes, c.Bytes.Length).AsSpan().SequenceEqual(c.Bytes), iter: 5_000);
 
     [Fact]
     public void Truncated_anywhere_is_rejected_or_is_a_shorter_record_of_the_same_bytes() =>
-        Gen.Select(Any, Gen.Double.Unit, (c, cut) => (c, Length: (int)(cut * c.Bytes.Length))).Sample(x =>
+        Gen.Select(Any, Gen.Double.Unit, (c, cut) => (c, Length: (int)(cut * c.Bytes.Length))).ForAll(x =>
         {
             try
             {
@@ -100,11 +100,11 @@ public sealed class Every_record
             {
                 return true;
             }
-        }, iter: 5_000, threads: 1);
+        }, iter: 5_000);
 
     [Fact]
     public void Corrupt_in_any_byte_ends_in_a_record_or_in_the_one_exception() =>
-        Gen.Select(Any, Gen.UInt, Gen.Byte).Sample((c, at, value) =>
+        Gen.Select(Any, Gen.UInt, Gen.Byte).ForAll((c, at, value) =>
         {
             byte[] corrupt = [.. c.Bytes];
             if (corrupt.Length > 0)
@@ -119,5 +119,5 @@ public sealed class Every_record
             {
                 // What a server answers with a closed connection.
             }
-        }, iter: 5_000, threads: 1);
+        }, iter: 5_000);
 }

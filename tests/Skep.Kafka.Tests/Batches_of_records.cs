@@ -52,7 +52,7 @@ public sealed class Batches_of_records
     [Fact]
     public void Of_random_bytes_are_refused_with_a_reason()
     {
-        for (int seed = 0; seed < 2000; seed++)
+        foreach (int seed in Seeds.Take(2000))
         {
             byte[] bytes = new byte[new Random(seed).Next(200)];
             new Random(seed).NextBytes(bytes);

@@ -11,7 +11,7 @@ public sealed class Compressed_batches
     [Theory]
     [MemberData(nameof(Codecs))]
     public void Records_are_the_same_after_compression_and_decompression(KafkaCompression codec) =>
-        Gen.Int[0, 300_000].Sample(size =>
+        Gen.Int[0, 300_000].ForAll(size =>
         {
             RecordBatchBuilder builder = WithValueOf(size);
             byte[] plain = builder.Build()[RecordBatch.HeaderBytes..];
@@ -35,7 +35,7 @@ public sealed class Compressed_batches
     public void Corrupt_bytes_cause_no_other_exception_than_invalid_data(KafkaCompression codec)
     {
         byte[] sound = Compressed(WithValueOf(2_000), codec);
-        Gen.Select(Gen.Int[RecordBatch.HeaderBytes, sound.Length - 1], Gen.Byte).Sample((at, value) =>
+        Gen.Select(Gen.Int[RecordBatch.HeaderBytes, sound.Length - 1], Gen.Byte).ForAll((at, value) =>
         {
             byte[] batch = [.. sound];
             batch[at] = value;

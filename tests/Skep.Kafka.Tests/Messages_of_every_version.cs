@@ -5,7 +5,7 @@ namespace Skep.Kafka.Tests;
 /// <summary>Each request and response, in each of its versions, with random content that a seed replays.</summary>
 public sealed class Messages_of_every_version
 {
-    private const int Seeds = 20;
+    private const int SeedCount = 20;
 
     public static TheoryData<string> Calls => [.. KafkaApis.All.Select(static a => a.Name)];
 
@@ -19,7 +19,7 @@ public sealed class Messages_of_every_version
             Type type = typeof(KafkaApi).Assembly.GetType($"Skep.Kafka.{call}{side}", throwOnError: true)!;
             for (short version = api.From; version <= api.To; version++)
             {
-                for (int seed = 0; seed < Seeds; seed++)
+                foreach (int seed in Seeds.Take(SeedCount))
                 {
                     byte[] written = Bytes(RandomObjects.Create(type, new Random(seed)), version);
                     IKafkaStructure read = Read(type, written, version, out int left);
@@ -37,7 +37,7 @@ public sealed class Messages_of_every_version
     {
         KafkaApi api = KafkaApis.All.Single(a => a.Name == call);
         Type type = typeof(KafkaApi).Assembly.GetType($"Skep.Kafka.{call}Request", throwOnError: true)!;
-        for (int seed = 0; seed < 10 * Seeds; seed++)
+        foreach (int seed in Seeds.Take(10 * SeedCount))
         {
             var random = new Random(seed);
             short version = (short)random.Next(api.From, api.To + 1);

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Skep.Kafka.Tests;
 
 /// <summary>Requests as python3-kafka writes them, byte for byte, and batches of records as it packs them.</summary>
-[FullOnly]
+[Needs("python3-kafka", "python3-snappy", "python3-lz4")]
 public sealed class What_clients_send
 {
     private const string Library = "/usr/lib/python3/dist-packages/kafka/protocol/produce.py";
@@ -32,7 +32,6 @@ public sealed class What_clients_send
     [Fact]
     public async Task Is_read_and_written_again_without_a_difference()
     {
-        Assert.SkipUnless(File.Exists(Library), $"there is no {Library} (Debian: python3-kafka)");
         string[] lines = (await PythonAsync(Script)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         int same = 0;
         var different = new List<string>();
@@ -66,7 +65,6 @@ public sealed class What_clients_send
     [InlineData(1, KafkaCompression.Gzip)]
     public async Task Holds_batches_that_are_understood(int codec, KafkaCompression compression)
     {
-        Assert.SkipUnless(File.Exists(Library), $"there is no {Library} (Debian: python3-kafka)");
         string hex = await PythonAsync(
             $"""
             from kafka.record.default_records import DefaultRecordBatchBuilder as B

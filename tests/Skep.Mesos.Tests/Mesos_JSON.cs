@@ -62,7 +62,7 @@ public sealed class Mesos_JSON
         Assert.StartsWith(message, Assert.Throws<FormatException>(() => Read(body)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void Reads_corrupt_bodies_or_refuses_them_but_never_fails_otherwise() => Gen.Int.Sample(
+    public void Reads_corrupt_bodies_or_refuses_them_but_never_fails_otherwise() => Gen.Int.ForAll(
         seed =>
         {
             var random = new Random(seed);

@@ -14,7 +14,7 @@ public sealed class A_daemon_without_capabilities : IDisposable
     [Fact]
     public async Task Logs_once_that_it_cannot_mark_sockets()
     {
-        var log = new DnsTestLog();
+        var log = new KeptLog();
         await using var network = new NodeNetwork(new() { Directory = _directory.FullName, NodeId = () => "self" }, log);
 
         // Capabilities belong to a thread, and end with this one.

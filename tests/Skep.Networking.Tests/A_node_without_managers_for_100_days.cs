@@ -25,6 +25,7 @@ public sealed class A_node_without_managers_for_100_days : IDisposable
     }
 
     [Fact]
+    [Slow]
     public async Task Keeps_its_table_and_its_published_ports_also_after_a_restart()
     {
         using TcpListener container = new(IPAddress.Parse("127.0.0.2"), 0), free = new(IPAddress.Loopback, 0);

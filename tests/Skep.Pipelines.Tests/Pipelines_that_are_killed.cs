@@ -12,10 +12,11 @@ public sealed class Pipelines_that_are_killed
     private const int Partitions = 5;
     private const int Users = 300;
 
-    public static TheoryData<int> Seeds() => [.. Enumerable.Range(0, 60)];
+    public static TheoryData<int> AllSeeds => [.. Seeds.Take(60)];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(AllSeeds))]
+    [Slow]
     public void Count_each_record_once(int seed)
     {
         var random = new Random(seed);

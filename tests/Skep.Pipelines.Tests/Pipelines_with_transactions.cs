@@ -8,20 +8,22 @@ namespace Skep.Pipelines.Tests;
 
 /// <summary>
 /// Tasks fail, die and freeze at any request, and thaw beside their successors. Records are late, out of order or aborted, and the pipeline
-/// is updated halfway. A failed test names its seed; SKEP_SOAK runs more of them.
+/// is updated halfway. A failed test names its seed.
 /// </summary>
 public sealed class Pipelines_with_transactions
 {
-    public static TheoryData<int> Seeds() => [.. Enumerable.Range(0, Environment.GetEnvironmentVariable("SKEP_SOAK") is null ? 40 : 1000)];
+    public static TheoryData<int> AllSeeds => [.. Seeds.Take(Seeds.For(40, 40, 1000))];
 
     public static TheoryData<PlantedFault> Faults() => [.. Enum.GetValues<PlantedFault>().Skip(1)];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(AllSeeds))]
+    [Slow]
     public void Count_each_record_once_and_write_each_result_once(int seed) => new Simulation(seed, PlantedFault.None).Run();
 
     [Theory]
     [MemberData(nameof(Faults))]
+    [Slow]
     public void Fail_the_simulation_with_a_planted_fault(PlantedFault fault) => Assert.True(
         Enumerable.Range(0, 200).Select(seed => Record.Exception(new Simulation(seed, fault).Run)).FirstOrDefault(static e => e is not null)
             is XunitException);

@@ -37,7 +37,7 @@ public sealed class BalancingTests
 
         await router.AddTaskAsync("a");
         router.Clock.Advance(TimeSpan.FromSeconds(1));
-        await UntilAsync(() => router.Router.TakeReport().FailingTasks.Count == 0);
+        await Poll.UntilAsync(() => router.Router.TakeReport().FailingTasks.Count == 0);
         Assert.Equal(["a", "b"], await ServersAsync(router));
     }
 
@@ -87,7 +87,7 @@ public sealed class BalancingTests
         router.Clock.Advance(RouterLimits.SilenceBeforeProbe);
         await router.Clock.UntilTimersAsync(RouterLimits.ProbeTimeout);
         router.Clock.Advance(RouterLimits.ProbeTimeout);
-        await UntilAsync(() => router.Observed.Value("failing_tasks") == 1);
+        await Poll.UntilAsync(() => router.Observed.Value("failing_tasks") == 1);
         Assert.Contains("does not respond", Assert.Single(router.Router.TakeReport().FailingTasks).Problem);
 
         router.Clock.Advance(RouterLimits.ResponseTimeout);
@@ -107,7 +107,7 @@ public sealed class BalancingTests
         Stream? probe = null;
         router.AddTask("a", async ct => probe = await RawClient.OpenAsync(task.Address, ct));
         router.Clock.Advance(RouterLimits.SilenceBeforeProbe);
-        await UntilAsync(() => probe is { CanRead: false });
+        await Poll.UntilAsync(() => probe is { CanRead: false });
         router.Clock.Advance(TimeSpan.FromMinutes(1));
         _release.SetResult();
         Assert.Equal(200, (await slow).Status);
@@ -214,7 +214,7 @@ public sealed class BalancingTests
         _release.SetResult();
         Assert.Equal(200, (await slow).Status);
         await drained.WaitAsync(TestTimeout);
-        await UntilAsync(() => task.Connections == 0);
+        await Poll.UntilAsync(() => task.Connections == 0);
     }
 
     [Fact]
@@ -247,7 +247,7 @@ public sealed class BalancingTests
         for (int i = 1; i <= 8; i++)
         {
             int before = served;
-            await UntilAsync(() => served > before + 20 || load.IsCompleted);
+            await Poll.UntilAsync(() => served > before + 20 || load.IsCompleted);
             router.SetServing($"{i - 1}", false);
             await router.Router.UntilDrainedAsync($"{i - 1}", default);
             await previous.DisposeAsync();

@@ -161,7 +161,7 @@ public sealed class ForwardingTests
             next.SetResult();
             Assert.Equal("data: 1", await events.ReadLineAsync().WaitAsync(TestTimeout));
         }
-        await UntilAsync(() => task.Connections == 0);
+        await Poll.UntilAsync(() => task.Connections == 0);
     }
 
     [Theory]

@@ -11,7 +11,7 @@ public sealed class LimitTests
         await using RouterFixture router = await RouterFixture.WithTaskAsync();
         Assert.Equal(431, (await router.GetAsync("/", Site, $"Big: {new string('x', RouterLimits.HeaderBytes)}")).Status);
         Assert.Equal(414, (await router.GetAsync($"/{new string('x', RouterLimits.RequestLineBytes)}")).Status);
-        await UntilAsync(() => router.Observed.Refusals("headers_too_large") == 2);
+        await Poll.UntilAsync(() => router.Observed.Refusals("headers_too_large") == 2);
         Assert.Single(router.Observed.Lines);
     }
 
@@ -30,7 +30,7 @@ public sealed class LimitTests
         Assert.Equal((408, 408), ((await slowHeaders).Status, (await slowBody).Status));
         await handshake.UntilClosedAsync();
         await silent.UntilClosedAsync();
-        await UntilAsync(() => headers.Observed.Refusals("slow_request") == 1 && headers.Observed.Refusals("tls_handshake") == 1);
+        await Poll.UntilAsync(() => headers.Observed.Refusals("slow_request") == 1 && headers.Observed.Refusals("tls_handshake") == 1);
         Assert.Equal(0UL, Assert.Single(bodies.Router.TakeReport().Traffic).Errors);
     }
 
@@ -42,7 +42,7 @@ public sealed class LimitTests
         using RawClient used = await router.ConnectAsync();
         await used.GetAsync();
         using RawClient idle = await router.ConnectAsync();
-        await UntilAsync(() => router.Observed.Value("connections") == 2);
+        await Poll.UntilAsync(() => router.Observed.Value("connections") == 2);
         Assert.Equal(200, (await router.GetAsync()).Status);
         await idle.UntilClosedAsync();
         Assert.Equal(200, (await used.GetAsync()).Status);
@@ -92,7 +92,7 @@ public sealed class LimitTests
         for (int part = 1; part <= 3; part++)
         {
             await client.WriteAsync(new string('x', 1_000_000));
-            await UntilAsync(() => received > part * 1_000_000 - 100_000);
+            await Poll.UntilAsync(() => received > part * 1_000_000 - 100_000);
             router.Clock.Advance(RouterLimits.ResponseTimeout * 0.6);
         }
         await client.WriteAsync("x");
@@ -105,7 +105,8 @@ public sealed class LimitTests
         await using RouterFixture first = await RouterFixture.StartAsync();
         using var observed = new Observations();
         await using var second = new HttpRouter(
-            new RouterOptions { Http = first.Router.HttpAddress, Connect = null!, Time = first.Clock, Meter = observed.Meter }, observed);
+            new RouterOptions { Http = first.Router.HttpAddress, Connect = null!, Time = first.Clock, Meter = observed.Meter },
+            observed.Log);
         Assert.Contains($"{first.Router.HttpAddress}", (await Assert.ThrowsAsync<IOException>(() => second.StartAsync(default))).Message);
     }
 }

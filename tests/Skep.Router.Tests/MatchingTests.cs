@@ -127,14 +127,14 @@ public sealed class MatchingTests
             Gen.OneOf("a", "b", "ab", "%61", "", ".", "..", "%2e%2E", "a%2Fb").Array[1, 4],
             Gen.Bool);
         Gen.Select(Gen.Select(Gen.Int[0, 3], routes.Array[0, 4]).Array[1, 8], requests.Array[20])
-            .Sample(Compare, seed: "0000000000001", iter: 500, threads: 1);
+            .ForAll(Compare, iter: 500);
     }
 
     private static void Compare((int Service, HttpRoute[] Routes)[] changes, (string Host, string[] Segments, bool IsTls)[] requests)
     {
         using var observed = new Observations();
         var options = new RouterOptions { Connect = null!, Time = TimeProvider.System, Meter = observed.Meter };
-        var log = new RouterLog(observed, options.Time);
+        var log = new RouterLog(observed.Log, options.Time);
         var metrics = new RouterMetrics(observed.Meter, log);
         var table = new RoutingTable(new TaskTable(options, new TaskHealthBoard(metrics, log)), options.Time, metrics, log);
         Dictionary<int, HttpRoute[]> model = [];

@@ -43,7 +43,7 @@ public sealed class MiddlewareTests
             [.. Enumerable.Range(0, BasicAuth.MaxPendingChecks + 1).Select(i => router.GetAsync("/", Site, Basic($"alice:{i}")))];
         Assert.Equal(429, (await await Task.WhenAny(guesses)).Status);
         Assert.Equal(200, (await router.GetAsync("/", Site, Basic("alice:secret"))).Status);
-        await UntilAsync(() =>
+        await Poll.UntilAsync(() =>
         {
             router.Clock.Advance(TimeSpan.FromSeconds(10));
             return guesses.TrueForAll(static guess => guess.IsCompleted);

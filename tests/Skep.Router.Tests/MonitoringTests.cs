@@ -48,7 +48,7 @@ public sealed class MonitoringTests
         await using Stream body = await client.GetStreamAsync("/");
         received.SetResult();
         await Assert.ThrowsAnyAsync<IOException>(() => body.CopyToAsync(Stream.Null));
-        await UntilAsync(() => router.Observed.Value("errors", "web shop.test/") == 1);
+        await Poll.UntilAsync(() => router.Observed.Value("errors", "web shop.test/") == 1);
         Assert.Contains("task web.a", Assert.Single(router.Observed.Lines));
     }
 
@@ -56,7 +56,7 @@ public sealed class MonitoringTests
     public void Routes_beyond_the_limit_share_one_series()
     {
         using var observed = new Observations();
-        var metrics = new RouterMetrics(observed.Meter, new RouterLog(observed, new TestClock()));
+        var metrics = new RouterMetrics(observed.Meter, new RouterLog(observed.Log, new TestClock()));
         for (int i = 0; i < RouterMetrics.MaxRoutes + 5; i++)
         {
             metrics.SeriesOf("web", $"{i}").AddRequest(200);
@@ -70,7 +70,7 @@ public sealed class MonitoringTests
     {
         using var observed = new Observations();
         var clock = new TestClock();
-        var log = new RouterLog(observed, clock);
+        var log = new RouterLog(observed.Log, clock);
         for (int i = 0; i < RouterLog.MessagesPerMinute + 7; i++)
         {
             log.Problem("early");

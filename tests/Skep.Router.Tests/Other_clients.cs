@@ -2,12 +2,12 @@ using System.Diagnostics;
 
 namespace Skep.Router.Tests;
 
-[Integration]
 public sealed class Other_clients
 {
     [Theory]
     [InlineData("--http1.1", "1.1")]
     [InlineData("--http2", "2")]
+    [Needs("curl")]
     public async Task Curl_uploads_after_100_Continue(string option, string version)
     {
         await using RouterFixture router = await RouterFixture.WithTaskAsync();
@@ -18,6 +18,7 @@ public sealed class Other_clients
     }
 
     [Fact]
+    [Needs("nghttp2-client")]
     public async Task H2load_gets_every_response_at_the_limit_of_streams()
     {
         await using RouterFixture router = await RouterFixture.WithTaskAsync(RouteOf(""));
@@ -30,6 +31,7 @@ public sealed class Other_clients
     [Theory]
     [InlineData("-tls1_2")]
     [InlineData("-tls1_3")]
+    [Needs("openssl")]
     public async Task OpenSSL_resumes_a_session(string version)
     {
         await using RouterFixture router = await RouterFixture.StartAsync();
@@ -50,7 +52,6 @@ public sealed class Other_clients
 
     private static async Task<string> RunAsync(string program, params string[] arguments)
     {
-        Assert.SkipUnless(File.Exists($"/usr/bin/{program}"), $"{program} is not installed");
         using Process process = Process.Start(
             new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         string[] output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());

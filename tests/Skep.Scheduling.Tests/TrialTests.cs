@@ -9,9 +9,10 @@ public sealed class TrialTests
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch;
 
     [Fact]
+    [Slow]
     public void A_trial_counts_as_many_tasks_as_the_placer_places()
     {
-        for (int seed = 0; seed < 2_000; seed++)
+        foreach (int seed in Seeds.Take(2_000))
         {
             var random = new Random(seed);
             (Fleet fleet, List<SwarmTask> own) = Cluster(random);

@@ -1,1 +1,1 @@
-[assembly: Integration]
+[assembly: Slow]

@@ -31,5 +31,5 @@ public sealed class BiteTests(ITestOutputHelper output)
         Assert.NotNull(Failure(0, new WorldOptions { RealLog = true, DisksLie = true }));
 
     private SimulationFailure? Failure(int seed, WorldOptions options) => Search.For(
-        seed, options.RealLog ? SeedTests.RealLogSeeds : SeedTests.Seeds, tried => Simulation.Run(tried, options), output);
+        seed, options.RealLog ? SeedTests.RealLogCount : SeedTests.Count, tried => Simulation.Run(tried, options), output);
 }

@@ -5,28 +5,26 @@ namespace Skep.Simulation.Tests;
 public sealed class SeedTests(ITestOutputHelper output)
 {
     /// <summary>
-    /// A count, not a time: every machine runs the same, the last ones with up to seven voters. bench/Skep.Bench.Simulate goes
+    /// A count, not a time: every machine runs the same, the last ones with up to seven voters. Skep.Bench simulate goes
     /// on from there.
     /// </summary>
-    internal static readonly int Seeds = Environment.GetEnvironmentVariable("SKEP_SOAK") is { Length: > 0 }
-        ? 50_000
-        : Simulation.FirstOfSeven + 300;
+    internal static readonly int Count = Seeds.For(Simulation.FirstOfSeven + 300, Simulation.FirstOfSeven + 300, 50_000);
 
     /// <summary>The log itself takes its time.</summary>
-    internal static readonly int RealLogSeeds = Seeds / 11;
+    internal static readonly int RealLogCount = Count / 11;
 
     [Fact]
-    public void No_seed_breaks_an_invariant() => RunAll(Seeds, new WorldOptions());
+    public void No_seed_breaks_an_invariant() => RunAll(Count, new WorldOptions());
 
     [Fact]
     public void No_seed_breaks_an_invariant_on_the_real_log_whose_disks_tear_sectors_and_turn_bits() =>
-        RunAll(RealLogSeeds, new WorldOptions { RealLog = true });
+        RunAll(RealLogCount, new WorldOptions { RealLog = true });
 
     private void RunAll(int seeds, WorldOptions options)
     {
         var failures = new ConcurrentBag<string>();
         long steps = 0, answered = 0, refusals = 0;
-        Parallel.For(0, seeds, new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed =>
+        Parallel.For(Seeds.First, Seeds.First + seeds, new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed =>
         {
             try
             {

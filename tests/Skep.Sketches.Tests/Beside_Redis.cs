@@ -1,7 +1,7 @@
 namespace Skep.Sketches.Tests;
 
 /// <summary>The real redis-server is the judge of what a HyperLogLog of Redis is.</summary>
-[Integration]
+[Needs("redis-server")]
 public sealed class Beside_Redis(RedisServer redis) : IClassFixture<RedisServer>
 {
     public static TheoryData<int> Cardinalities => [0, 1, 2, 10, 100, 500, 1_000, 1_500, 2_000, 5_000, 20_000, 50_000, 100_000, 300_000];
@@ -9,7 +9,6 @@ public sealed class Beside_Redis(RedisServer redis) : IClassFixture<RedisServer>
     [Theory, MemberData(nameof(Cardinalities))]
     public void Redis_counts_our_bytes_as_we_do(int keys)
     {
-        redis.SkipIfMissing();
         HyperLogLog ours = Saved_sketches.Distinct(keys);
         redis.Ask("SET", "ours", ours.ToRedisBytes());
         Assert.Equal(ours.Count(), redis.AskNumber("PFCOUNT", "ours"));
@@ -18,7 +17,6 @@ public sealed class Beside_Redis(RedisServer redis) : IClassFixture<RedisServer>
     [Theory, MemberData(nameof(Cardinalities))]
     public void What_Redis_counted_we_count_the_same(int keys)
     {
-        redis.SkipIfMissing();
         byte[] theirs = OfRedis(keys);
         long count = redis.AskNumber("PFCOUNT", "theirs");
         var read = HyperLogLog.ParseRedis(theirs);
@@ -32,7 +30,6 @@ public sealed class Beside_Redis(RedisServer redis) : IClassFixture<RedisServer>
     [Fact]
     public void Both_of_Redis_encodings_were_read_and_written()
     {
-        redis.SkipIfMissing();
         foreach ((int keys, byte encoding) in new[] { (100, (byte)1), (50_000, (byte)0) })
         {
             Assert.Equal(encoding, OfRedis(keys)[4]);
@@ -44,7 +41,6 @@ public sealed class Beside_Redis(RedisServer redis) : IClassFixture<RedisServer>
     [InlineData(10), InlineData(900), InlineData(1_400), InlineData(30_000)]
     public void Redis_and_this_library_continue_each_others_counts(int keys)
     {
-        redis.SkipIfMissing();
         redis.Ask("SET", "shared", Saved_sketches.Distinct(keys).ToRedisBytes());
         for (int i = keys; i < keys * 2; i += 1_000)
         {
@@ -64,7 +60,6 @@ public sealed class Beside_Redis(RedisServer redis) : IClassFixture<RedisServer>
     [Fact]
     public void PFMERGE_makes_what_our_merge_makes()
     {
-        redis.SkipIfMissing();
         var other = new HyperLogLog();
         for (int i = 0; i < 40_000; i++)
         {
@@ -82,7 +77,6 @@ public sealed class Beside_Redis(RedisServer redis) : IClassFixture<RedisServer>
     [Fact]
     public void Keys_of_every_length_hash_as_in_Redis()
     {
-        redis.SkipIfMissing();
         var ours = new HyperLogLog();
         redis.Ask("DEL", "lengths");
         for (int length = 0; length < 200; length++)

@@ -8,7 +8,7 @@ namespace Skep.Sketches.Tests;
 /// What has several ways to the same bits, on processors that know fewer of them: this program's own tests, with instructions
 /// switched off.
 /// </summary>
-[Integration]
+[Slow]
 public sealed class Lesser_processors
 {
     [Theory]

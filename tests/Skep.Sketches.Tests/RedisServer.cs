@@ -11,19 +11,14 @@ public sealed class RedisServer : IDisposable
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-redis-").FullName;
-    private readonly Process? _process;
-    private readonly Stream? _stream;
+    private readonly Process _process;
+    private readonly Stream _stream;
 
     public RedisServer()
     {
-        string? program = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Append("/usr/bin")
-            .Select(static p => Path.Combine(p, "redis-server")).FirstOrDefault(File.Exists);
-        if (program is null)
-        {
-            return;
-        }
         string path = Path.Combine(_directory, "redis.sock");
-        _process = Process.Start(new ProcessStartInfo(program, ["--port", "0", "--unixsocket", path, "--save", "", "--dir", _directory])
+        string[] arguments = ["--port", "0", "--unixsocket", path, "--save", "", "--dir", _directory];
+        _process = Process.Start(new ProcessStartInfo("redis-server", arguments)
         {
             RedirectStandardOutput = true,
         })!;
@@ -47,8 +42,6 @@ public sealed class RedisServer : IDisposable
         _stream = new BufferedStream(new NetworkStream(socket, ownsSocket: true), 64 * 1024);
     }
 
-    public void SkipIfMissing() => Assert.SkipWhen(_stream is null, "redis-server is not installed");
-
     public long AskNumber(params IEnumerable<object> words) =>
         long.Parse(Encoding.ASCII.GetString(Ask(words)), CultureInfo.InvariantCulture);
 
@@ -60,10 +53,10 @@ public sealed class RedisServer : IDisposable
         foreach (byte[] part in parts)
         {
             Write($"${part.Length}\r\n");
-            _stream!.Write(part);
+            _stream.Write(part);
             Write("\r\n");
         }
-        _stream!.Flush();
+        _stream.Flush();
         string head = ReadLine();
         if (head[0] == '-')
         {
@@ -81,19 +74,19 @@ public sealed class RedisServer : IDisposable
 
     public void Dispose()
     {
-        _stream?.Dispose();
-        _process?.Kill();
-        _process?.WaitForExit();
-        _process?.Dispose();
+        _stream.Dispose();
+        _process.Kill();
+        _process.WaitForExit();
+        _process.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
 
-    private void Write(string text) => _stream!.Write(Encoding.ASCII.GetBytes(text));
+    private void Write(string text) => _stream.Write(Encoding.ASCII.GetBytes(text));
 
     private string ReadLine()
     {
         var line = new StringBuilder();
-        for (int b = _stream!.ReadByte(); b != '\n'; b = _stream.ReadByte())
+        for (int b = _stream.ReadByte(); b != '\n'; b = _stream.ReadByte())
         {
             line.Append(b >= 0 ? (char)b : throw new EndOfStreamException("redis-server closed the connection"));
         }

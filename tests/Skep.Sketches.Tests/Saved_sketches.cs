@@ -78,9 +78,10 @@ public sealed class Saved_sketches
     }
 
     [Fact]
+    [Slow]
     public void Forged_bytes_with_a_correct_checksum_are_refused_or_harmless()
     {
-        Gen.Select(Gen.Int[0, Makers.Length - 1], Gen.Int[0, 200], Gen.Byte, Gen.Int[0, 300], Gen.Byte).Sample(
+        Gen.Select(Gen.Int[0, Makers.Length - 1], Gen.Int[0, 200], Gen.Byte, Gen.Int[0, 300], Gen.Byte).ForAll(
             (maker, at, value, secondAt, secondValue) =>
             {
                 byte[] bytes = Makers[maker](null);
@@ -97,7 +98,7 @@ public sealed class Saved_sketches
                     // Refused.
                 }
             },
-            iter: 20_000, seed: "0000000000001");
+            iter: 20_000);
     }
 
     [Fact]

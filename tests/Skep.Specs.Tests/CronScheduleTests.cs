@@ -24,17 +24,17 @@ public sealed class CronScheduleTests
         AssertTimes(expression, "", "01-01 00:00:00", times);
 
     [Fact]
-    [Integration]
+    [Needs("tzdata")]
     public void A_time_that_is_skipped_in_spring_occurs_when_the_clocks_change() =>
         AssertTimes("30 2 * * *", "Europe/Berlin", "03-27 00:00:00", "03-27 01:30:00", "03-28 01:00:00", "03-29 00:30:00");
 
     [Fact]
-    [Integration]
+    [Needs("tzdata")]
     public void A_time_that_is_repeated_in_autumn_occurs_once() =>
         AssertTimes("30 2 * * *", "Europe/Berlin", "10-31 00:00:00", "10-31 00:30:00", "11-01 01:30:00");
 
     [Fact]
-    [Integration]
+    [Needs("tzdata")]
     public void An_interval_continues_through_the_repeated_hour() =>
         AssertTimes("30 * * * *", "Europe/Berlin", "10-31 00:00:00", "10-31 00:30:00", "10-31 01:30:00", "10-31 02:30:00");
 
@@ -52,13 +52,13 @@ public sealed class CronScheduleTests
     [InlineData("@daily", "Europe", "unknown time zone")]
     [InlineData("@daily", "../UTC", "unknown time zone")]
     [InlineData("@daily", "localtime", "unknown time zone")]
-    [Integration]
+    [Needs("tzdata")]
     public void Says_what_is_wrong(string expression, string zone, string message) =>
         Assert.Contains(message, Assert.Throws<FormatException>(() => CronSchedule.Parse(expression, zone)).Message);
 
     [Fact]
     public void Any_text_is_rejected_or_has_a_next_time() =>
-        Gen.OneOf(Gen.Const("*"), Gen.String[Gen.Char["0123*/-,?LW#@"], 1, 3]).Array[5, 6].Sample(
+        Gen.OneOf(Gen.Const("*"), Gen.String[Gen.Char["0123*/-,?LW#@"], 1, 3]).Array[5, 6].ForAll(
             static fields =>
             {
                 Exception? error = Record.Exception(

@@ -41,7 +41,7 @@ public sealed class ImageReferenceTests
 
     [Fact]
     public void What_was_read_reads_the_same_when_written_whole() =>
-        Gen.String["ab1Z./:@-_[]sha256"].Sample(text =>
+        Gen.String["ab1Z./:@-_[]sha256"].ForAll(text =>
             !ImageReference.TryParse(text, out ImageReference? reference)
             || (ImageReference.Parse(reference.ToString()) == reference && ImageReference.Parse(reference.Familiar) == reference));
 

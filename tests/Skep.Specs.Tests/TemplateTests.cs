@@ -104,9 +104,8 @@ public sealed class TemplateTests
         Assert.Contains(error, Assert.Throws<TemplateException>(() => Expand(text)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void Any_text_either_expands_or_is_refused() => CsCheck.Check.Sample(
-        CsCheck.Gen.String[CsCheck.Gen.Char["{}.- \"`|()aN/*\\if$=:,0%"], 0, 40],
-        text =>
+    public void Any_text_either_expands_or_is_refused() =>
+        CsCheck.Gen.String[CsCheck.Gen.Char["{}.- \"`|()aN/*\\if$=:,0%"], 0, 40].ForAll(text =>
         {
             try
             {

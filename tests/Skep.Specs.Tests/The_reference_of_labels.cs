@@ -5,8 +5,7 @@ namespace Skep.Specs.Tests;
 
 public sealed partial class The_reference_of_labels
 {
-    private static readonly string Root = RootOf(AppContext.BaseDirectory);
-    private static readonly string Page = File.ReadAllText(Path.Combine(Root, "docs/reference/labels.md"));
+    private static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "docs/reference/labels.md"));
 
     [Fact]
     public void Agrees_with_each_row_of_the_catalogue() => Assert.All(SkepLabels.All, label =>
@@ -26,15 +25,12 @@ public sealed partial class The_reference_of_labels
             "skep.account.v1", "skep.caller", "skep.dataplane", "skep.group", "skep.host.v1", "skep.image-name.v1", "skep.image.v1",
             "skep.internal", "skep.lapsed-secret.v1", "skep.principal",
         ];
-        IEnumerable<string> declared = Directory.EnumerateFiles(Path.Combine(Root, "src"), "*.cs", SearchOption.AllDirectories)
-            .Where(static file => !file.Contains("/obj/", StringComparison.Ordinal))
+        IEnumerable<string> declared = Repository.CodeFiles("src")
             .SelectMany(static file => Constant().Matches(File.ReadAllText(file))).Select(static match => match.Groups[1].Value)
             .Concat(SkepLabels.All.Select(static label => label.Name)).Except(noLabels);
 
         Assert.Equal(declared.Order(), Row().Matches(Page).Select(static match => match.Groups[1].Value).Distinct().Order());
     }
-
-    private static string RootOf(string path) => File.Exists(Path.Combine(path, "Skep.slnx")) ? path : RootOf(Path.GetDirectoryName(path)!);
 
     [GeneratedRegex("""const string \w+ = "(skep\.[a-z0-9.-]*[a-z0-9])";""")]
     private static partial Regex Constant();

@@ -4,11 +4,9 @@ using Skep.V1;
 namespace Skep.Storage.Tests;
 
 /// <summary>Each run of restic derives a key, which is slow, so each test follows one repository through several steps.</summary>
-[FullOnly]
+[Needs("restic")]
 public sealed class A_restic_repository : Scratch
 {
-    public A_restic_repository() => Assert.SkipUnless(File.Exists("/usr/bin/restic"), "needs Debian's restic");
-
     [Fact]
     public async Task Restores_a_volume_exactly_and_only_from_sound_data_with_the_right_passphrase()
     {

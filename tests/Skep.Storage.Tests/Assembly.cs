@@ -1,2 +1,2 @@
-// They need root, for owners and device files.
-[assembly: Integration]
+// Root is for owners and device files.
+[assembly: Needs(Need.Root, "attr", "acl")]

@@ -15,8 +15,6 @@ public abstract class Scratch : IDisposable
 
     protected Scratch()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "owners and device files need root");
-        Assert.SkipUnless(File.Exists("/usr/bin/getfattr") && File.Exists("/usr/bin/setfacl"), "needs Debian's attr and acl");
         Root = Directory.CreateTempSubdirectory("skep-storage-").FullName;
         (Source, Target) = (Volume("source"), Volume("target"));
     }

@@ -3,23 +3,23 @@ using Skep.Streams.Tests.Simulation;
 namespace Skep.Streams.Tests;
 
 /// <summary>Random faults, of which a seed replays any run.</summary>
-[Integration]
+[Slow]
 public sealed class Replicas_in_a_storm
 {
-    private const int Seeds = 300;
+    private const int SeedCount = 300;
 
     [Fact]
     public void Lose_nothing_acknowledged_undo_nothing_that_was_read_and_recover()
     {
         int acknowledged = 0;
-        for (int seed = 0; seed < Seeds; seed++)
+        foreach (int seed in Seeds.Take(SeedCount))
         {
             (string? broken, int count) = World.Run(seed);
             Assert.True(broken is null, $"seed {seed}: {broken}");
             acknowledged += count;
         }
 
-        Assert.InRange(acknowledged, 10 * Seeds, int.MaxValue);
+        Assert.InRange(acknowledged, 10 * SeedCount, int.MaxValue);
     }
 
     /// <summary>Beside each mistake stands the first seed that finds it. After a change of the simulation, look for it again.</summary>

@@ -6,7 +6,6 @@ using Skep.Supervisor.Protocol;
 namespace Skep.Supervisor.Tests;
 
 /// <summary>The kernel's files are read completely: a truncated process id is the id of another process.</summary>
-[Integration]
 public sealed class CgroupFilesTests : IDisposable
 {
     // The kernel gives no process an id above 4194304.

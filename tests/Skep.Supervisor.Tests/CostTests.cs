@@ -3,7 +3,7 @@ using static Skep.Supervisor.Tests.SupervisorHarness;
 
 namespace Skep.Supervisor.Tests;
 
-[Integration]
+[Needs(Need.Root)]
 public sealed class CostTests
 {
     [Fact]

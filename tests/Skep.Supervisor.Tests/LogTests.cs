@@ -7,10 +7,10 @@ using static Skep.Supervisor.Tests.SupervisorHarness;
 
 namespace Skep.Supervisor.Tests;
 
-[Integration]
 public sealed class LogTests
 {
     [Fact]
+    [Needs(Need.Root)]
     public async Task A_log_keeps_its_maximum_size_by_dropping_the_oldest_lines()
     {
         await using var h = new SupervisorHarness();
@@ -23,6 +23,7 @@ public sealed class LogTests
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task Tail_and_since_select_lines()
     {
         await using var h = new SupervisorHarness();
@@ -34,6 +35,7 @@ public sealed class LogTests
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task A_line_that_takes_several_records_counts_as_one_for_the_tail()
     {
         await using var h = new SupervisorHarness();
@@ -44,6 +46,7 @@ public sealed class LogTests
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task A_follower_gets_new_lines_immediately_and_ends_with_the_task()
     {
         await using var h = new SupervisorHarness();
@@ -61,6 +64,7 @@ public sealed class LogTests
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task A_follower_that_does_not_read_uses_no_memory_and_does_not_delay_the_task()
     {
         await using var h = new SupervisorHarness();
@@ -77,7 +81,7 @@ public sealed class LogTests
     [Fact]
     public void Lines_are_complete_however_their_bytes_arrive()
     {
-        Gen.Select(Gen.Byte[0, 20].Select(b => b == 0 ? (byte)'\n' : b).Array[0, 300], Gen.Int[1, 50].Array[1, 20]).Sample((bytes, cuts) =>
+        Gen.Select(Gen.Byte[0, 20].Select(b => b == 0 ? (byte)'\n' : b).Array[0, 300], Gen.Int[1, 50].Array[1, 20]).ForAll((bytes, cuts) =>
         {
             var splitter = new LineSplitter();
             var records = new List<byte[]>();

@@ -6,7 +6,6 @@ using static Skep.Supervisor.Tests.SupervisorHarness;
 
 namespace Skep.Supervisor.Tests;
 
-[Integration]
 public sealed class ProtocolTests
 {
     public static TheoryData<string, byte[]> Garbage => new()
@@ -20,6 +19,7 @@ public sealed class ProtocolTests
 
     [Theory]
     [MemberData(nameof(Garbage))]
+    [Needs(Need.Root)]
     public async Task Invalid_data_closes_only_its_own_connection(string what, byte[] bytes)
     {
         await using var h = new SupervisorHarness();
@@ -34,6 +34,7 @@ public sealed class ProtocolTests
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task A_list_longer_than_its_frame_closes_the_connection_and_allocates_nothing()
     {
         await using var h = new SupervisorHarness();
@@ -96,7 +97,7 @@ public sealed class ProtocolTests
                 Mounts = [new TaskMount("/a", "/b", flag, !flag, number, 7)],
                 ResourceLimits = [new ResourceLimit(7, capabilities, ulong.MaxValue)],
             });
-        requests.Sample(request =>
+        requests.ForAll(request =>
         {
             byte[] once = Bytes(request);
             var r = new WireReader(once);
@@ -108,7 +109,7 @@ public sealed class ProtocolTests
 
     [Fact]
     public void Any_bytes_are_either_read_or_refused() =>
-        Gen.Byte.Array[0, 200].Sample(bytes =>
+        Gen.Byte.Array[0, 200].ForAll(bytes =>
         {
             try
             {

@@ -15,7 +15,6 @@ internal sealed class SupervisorHarness : IAsyncDisposable
 
     public SupervisorHarness(TimeSpan? idle = null)
     {
-        Assert.SkipUnless(Environment.UserName == "root", "starting tasks as other users needs root");
         StateDir = Directory.CreateTempSubdirectory("skep-supervisor-").FullName;
         Idle = idle ?? TimeSpan.FromMilliseconds(500);
         Client = NewClient();

@@ -43,7 +43,7 @@ public sealed partial class Help_of_the_daemon
     [Fact]
     public void Matches_the_reference()
     {
-        string file = Path.Combine(AppContext.BaseDirectory, "../../../../../docs/reference/swarmd.md");
+        string file = Path.Combine(Repository.Root, "docs/reference/swarmd.md");
         string generated = MarkdownReference.Of(
             DaemonCommand.Make(), "swarmd", "This page is generated. To update it, run `SKEP_UPDATE_GOLDEN=1 ./test Swarmd reference`.");
         if (Environment.GetEnvironmentVariable("SKEP_UPDATE_GOLDEN") == "1")

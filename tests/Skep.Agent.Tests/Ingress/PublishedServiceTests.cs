@@ -10,7 +10,7 @@ using Skep.TestEngine;
 namespace Skep.Agent.Tests.Ingress;
 
 /// <summary>A port in ingress mode, from the assignment to a container's response.</summary>
-[Integration]
+[Needs(Need.Docker)]
 public sealed class PublishedServiceTests(EngineFixture fixture)
 {
     [Fact]
@@ -20,7 +20,7 @@ public sealed class PublishedServiceTests(EngineFixture fixture)
         await using FakeManager manager = await FakeManager.StartAsync();
         await using var run = new DockerRun(engine);
         manager.Messages.Writer.TryWrite(new SessionMessage { SessionId = "s" });
-        int port = FreePort();
+        int port = Ports.Free();
         SwarmTask task = DockerRun.Shell("while :; do echo hello | nc -l -p 8080; done", t => t.Endpoint = new Endpoint
         {
             Ports =
@@ -51,13 +51,6 @@ public sealed class PublishedServiceTests(EngineFixture fixture)
         manager.Assign(AssignmentsMessage.Types.Type.Complete, "2", "3");
         await stopping.CancelAsync();
         await running.WaitAsync(FakeManager.Timeout);
-    }
-
-    private static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Any, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
     private static async Task<Socket> ConnectAsync(int port)

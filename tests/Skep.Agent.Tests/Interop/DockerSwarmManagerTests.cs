@@ -15,7 +15,7 @@ using Skep.TestEngine;
 namespace Skep.Agent.Tests.Interop;
 
 /// <summary>The agent as a worker of a real Docker Swarm.</summary>
-[Integration]
+[Needs(Need.Docker, "iproute2")]
 public sealed class DockerSwarmManagerTests(EngineFixture fixture)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
@@ -33,7 +33,7 @@ public sealed class DockerSwarmManagerTests(EngineFixture fixture)
 
         var state = new StateDirectory(Directory.CreateTempSubdirectory("skep-agent-swarm-").FullName);
         state.Create();
-        var remotes = new Remotes([new KnownManager("", $"{net.Inside}:2377")], Random.Shared, m => KnownManagers.Save(state, m));
+        var remotes = new Remotes([new KnownManager("", $"{net.Inside}:2377")], new Random(1), m => KnownManagers.Save(state, m));
         var keys = new NodeKeyFile(state, TimeProvider.System);
         var certificates = new NodeCertificateClient(
             state, keys, () => remotes.Select()?.Address, TimeProvider.System, NullLogger<NodeCertificateClient>.Instance);
@@ -74,7 +74,7 @@ public sealed class DockerSwarmManagerTests(EngineFixture fixture)
             },
         });
         Assert.Equal(201, created);
-        await UntilAsync("both tasks RUNNING", async () => (await TasksAsync(docker)).Count(t => StateOf(t) == "running") == 2);
+        await Poll.UntilAsync("both tasks RUNNING", async () => (await TasksAsync(docker)).Count(t => StateOf(t) == "running") == 2);
 
         var containers = (await engine.ContainersAsync())
             .Where(c => c.GetProperty("Labels").GetProperty("com.docker.swarm.service.name").GetString() == "swarmweb").ToList();
@@ -85,19 +85,19 @@ public sealed class DockerSwarmManagerTests(EngineFixture fixture)
         Assert.Equal("ready", node.GetProperty("Status").GetProperty("State").GetString());
         Assert.Contains(KnownManagers.Load(state), m => m.Address == $"{net.Inside}:2377" && m.NodeId.Length > 0);
 
-        await UntilAsync("logs through the manager", async () =>
+        await Poll.UntilAsync("logs through the manager", async () =>
             (await docker.TextAsync("/services/swarmweb/logs?stdout=1")).Contains("hello from skep-worker", StringComparison.Ordinal));
 
         // One container killed by hand is replaced.
         await engine.SendAsync(HttpMethod.Post, $"/containers/{containers[0].GetProperty("Id").GetString()}/kill");
-        await UntilAsync("the killed task FAILED and its replacement RUNNING", async () =>
+        await Poll.UntilAsync("the killed task FAILED and its replacement RUNNING", async () =>
         {
             List<JsonElement> tasks = await TasksAsync(docker);
             return tasks.Any(t => StateOf(t) == "failed") && tasks.Count(t => StateOf(t) == "running") == 2;
         });
 
         await docker.SendAsync(HttpMethod.Delete, "/services/swarmweb");
-        await UntilAsync("all containers removed", async () => !(await engine.ContainersAsync()).Any(c =>
+        await Poll.UntilAsync("all containers removed", async () => !(await engine.ContainersAsync()).Any(c =>
             c.GetProperty("Labels").TryGetProperty("com.docker.swarm.service.name", out JsonElement name)
                 && name.GetString() == "swarmweb"));
 
@@ -109,21 +109,4 @@ public sealed class DockerSwarmManagerTests(EngineFixture fixture)
     private static async Task<List<JsonElement>> TasksAsync(DockerEngine docker) => [.. (await docker.GetAsync("/tasks")).EnumerateArray()];
 
     private static string? StateOf(JsonElement task) => task.GetProperty("Status").GetProperty("State").GetString();
-
-    private static async Task UntilAsync(string what, Func<Task<bool>> holds)
-    {
-        using var deadline = new CancellationTokenSource(Timeout);
-        using var look = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-        while (!await holds())
-        {
-            try
-            {
-                await look.WaitForNextTickAsync(deadline.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                Assert.Fail($"not within {Timeout}: {what}");
-            }
-        }
-    }
 }

@@ -81,6 +81,7 @@ public sealed class An_agent_with_a_slow_manager : IAsyncLifetime
     }
 
     [Fact]
+    [Slow]
     public async Task Closes_a_connection_that_is_silent_for_two_minutes()
     {
         _other.HeartbeatsWaitFor = _thawed.Task;

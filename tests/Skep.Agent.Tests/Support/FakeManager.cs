@@ -9,7 +9,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Skep.Identity.Files;
 using Skep.V1;
 
@@ -82,13 +81,12 @@ internal sealed class FakeManager : IAsyncDisposable
     public static async Task<FakeManager> StartAsync()
     {
         var manager = new FakeManager();
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.Services.AddGrpc();
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
+        builder.Services.AddRoutingCore().AddGrpc();
         builder.Services.AddSingleton(manager);
         builder.Services.AddSingleton(manager.Endpoints);
         builder.Services.AddSingleton(manager.Routers);
-        builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0, l => l.Protocols = HttpProtocols.Http2));
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0, l => l.Protocols = HttpProtocols.Http2));
         manager._server = builder.Build();
         manager._server.MapGrpcService<DispatcherService>();
         manager._server.MapGrpcService<BrokerService>();

@@ -9,7 +9,7 @@ namespace Skep.Compose.Tests.Reading;
 /// <summary>Seeded fuzz tests. A failure shows its input.</summary>
 public sealed class Random_input
 {
-    private const int Seed = 32, Rounds = 1000;
+    private static readonly int Rounds = Seeds.For(1_000, 3_000, 30_000);
 
     private const string Valid = """
         name: shop
@@ -141,7 +141,7 @@ public sealed class Random_input
 
     private static void Fuzz(Func<Random, string> generate, Action<string> check)
     {
-        var random = new Random(Seed);
+        var random = new Random(Seeds.First + 32);
         for (int round = 0; round < Rounds; round++)
         {
             string input = generate(random);

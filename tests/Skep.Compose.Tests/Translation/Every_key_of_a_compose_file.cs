@@ -193,7 +193,7 @@ public sealed class Every_key_of_a_compose_file
     [Fact]
     public void That_is_not_honored_is_named_in_the_reference()
     {
-        string page = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "../../../../../docs/reference/compose.md"));
+        string page = File.ReadAllText(Path.Combine(Repository.Root, "docs/reference/compose.md"));
         string Section(string title) => page.Split($"# {title}\n")[1].Split("\n#")[0];
         bool IsIn(string section, string pattern) => pattern.StartsWith("services.", StringComparison.Ordinal)
             ? Section(section).Contains($"`{pattern["services.*.".Length..]}`", StringComparison.Ordinal)

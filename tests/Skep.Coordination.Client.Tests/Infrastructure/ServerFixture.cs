@@ -19,7 +19,6 @@ public sealed class ServerFixture : IDisposable
             ? new NamedServer(named)
             : new ZooKeeperServer());
 
-    /// <summary>The server; skips the test if there is none.</summary>
     public ICoordinationServer Server => _server.Value;
 
     public void Dispose()

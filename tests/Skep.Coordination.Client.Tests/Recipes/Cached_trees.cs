@@ -3,7 +3,7 @@ using Skep.Coordination.Client.Tests.Infrastructure;
 
 namespace Skep.Coordination.Client.Tests.Recipes;
 
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class Cached_trees(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

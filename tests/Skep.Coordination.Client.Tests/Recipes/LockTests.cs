@@ -4,7 +4,7 @@ using Skep.Jute;
 
 namespace Skep.Coordination.Client.Tests.Recipes;
 
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class LockTests(ServerFixture fixture) : ServerTest(fixture)
 {
     [Fact]

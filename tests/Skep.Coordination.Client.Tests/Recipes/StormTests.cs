@@ -6,7 +6,7 @@ using Skep.Jute;
 namespace Skep.Coordination.Client.Tests.Recipes;
 
 /// <summary>Recipes while connections are truncated all the time.</summary>
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class StormTests(ServerFixture fixture) : ServerTest(fixture)
 {
     private const int Items = 60;
@@ -29,7 +29,7 @@ public sealed class StormTests(ServerFixture fixture) : ServerTest(fixture)
             HoldAsync(clients[1]),
             HoldAsync(clients[2]));
 
-        var random = new Random(1);
+        var random = new Random(Seeds.First + 1);
         int cuts = 0;
         while (!work.IsCompleted && cuts < MaxCuts)
         {

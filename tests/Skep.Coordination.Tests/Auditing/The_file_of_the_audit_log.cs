@@ -46,9 +46,9 @@ public sealed class The_file_of_the_audit_log : IDisposable
         File.CreateSymbolicLink(Path, "/dev/full");
         var file = new AuditFile(Path, _time, _log);
         file.Add("lost");
-        await Until(() => _log.Lines.Count > 0);
+        await Poll.UntilAsync(() => _log.FullLines.Count > 0);
         Assert.StartsWith(
-            $"Error: Cannot write the audit log {Path}: No space left on device", _log.Lines[0], StringComparison.Ordinal);
+            $"Error: Cannot write the audit log {Path}: No space left on device", _log.FullLines[0], StringComparison.Ordinal);
         File.Delete(Path);
         file.Add("one");
         await file.DisposeAsync();
@@ -62,16 +62,6 @@ public sealed class The_file_of_the_audit_log : IDisposable
     {
         Assert.Throws<DirectoryNotFoundException>(() => new AuditFile(System.IO.Path.Combine(_directory, "no", "audit.log"), _time, _log));
         Assert.Throws<UnauthorizedAccessException>(() => new AuditFile(_directory, _time, _log));
-    }
-
-    private static async Task Until(Func<bool> isSo)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (!isSo())
-        {
-            await timer.WaitForNextTickAsync(timeout.Token);
-        }
     }
 
     private async Task WriteAsync(params string[] lines)

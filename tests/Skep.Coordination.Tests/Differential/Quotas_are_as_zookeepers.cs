@@ -9,7 +9,7 @@ namespace Skep.Coordination.Tests.Differential;
 /// The same seeded stream of writes below quotas to a real ZooKeeper that enforces them and to our tree: the same errors, the
 /// same statistics.
 /// </summary>
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class Quotas_are_as_zookeepers
 {
     private static readonly string[] Paths = ["/a", "/a/b", "/a/b/c", "/a/d", "/ab", "/e", "/e/f"];
@@ -19,7 +19,7 @@ public sealed class Quotas_are_as_zookeepers
     [Fact]
     public void Over_a_seeded_stream_of_writes()
     {
-        int seed = int.TryParse(Environment.GetEnvironmentVariable("SKEP_SEED"), out int asked) ? asked : 20_262;
+        int seed = Seeds.First + 20_262;
         using var real = RealZooKeeper.StartOrSkip("enforceQuota=true\n");
         using RawClient client = real.Connect(static port => new RawClient(port));
         var tree = ZnodeTree.New();

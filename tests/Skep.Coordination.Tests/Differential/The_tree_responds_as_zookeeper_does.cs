@@ -12,7 +12,7 @@ namespace Skep.Coordination.Tests.Differential;
 /// The same seeded stream of operations from two sessions to a real ZooKeeper and to our tree: errors, paths, data, ACLs, every field
 /// of Stat but the two times, and the events of watches in their order.
 /// </summary>
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class The_tree_responds_as_zookeeper_does : IDisposable
 {
     private static readonly string[] Strange =
@@ -50,7 +50,7 @@ public sealed class The_tree_responds_as_zookeeper_does : IDisposable
     [Fact]
     public void Over_a_seeded_stream_of_operations_from_two_sessions()
     {
-        int seed = int.TryParse(Environment.GetEnvironmentVariable("SKEP_SEED"), out int asked) ? asked : 20_261;
+        int seed = Seeds.First + 20_261;
         _random = new Random(seed);
         Open(0);
         Open(1);

@@ -13,7 +13,7 @@ public sealed class FuzzingTests
         ServiceConfig six = new("six", a, 80, IpProtocol.Udp, BalanceMode.Nat, [new BackendConfig(Rig.Backend6(1), 8080)]);
         using var rig = new Rig(Rig.Config(Rig.Service(BalanceMode.Nat, 3), six, six with { Protocol = IpProtocol.Tcp },
             Rig.Service(BalanceMode.Nat, 2, IpProtocol.Udp), Answering(IpProtocol.Tcp), Answering(IpProtocol.Udp)), kernel: true);
-        var random = new Random(4);
+        var random = new Random(Seeds.First + 4);
         byte[] buffer = new byte[4096];
         long sent = 0;
         for (int round = 0; round < Tests.Packets.FuzzingTests.Rounds / 2; round++)

@@ -25,7 +25,7 @@ public sealed class MaglevHashingTests
 
     [Fact]
     public void Equal_backends_differ_by_one_entry_at_most_which_is_the_papers_one_percent_at_a_hundred_entries_each() =>
-        Gen.Select(Gen.Int[1, 650], Gen.Int).Sample((count, seed) =>
+        Gen.Select(Gen.Int[1, 650], Gen.Int).ForAll((count, seed) =>
         {
             int[] shares = Shares(new MaglevTable(Members(count, seed), PaperSize), count);
             Assert.InRange(shares.Max() - shares.Min(), 0, 1);

@@ -20,7 +20,7 @@ public sealed class TranslatingTests
             ? Frames.Tcp(from, fromPort, to, toPort, TcpFlags.Ack, payload)
             : Frames.Udp(from, fromPort, to, toPort, payload);
 
-        Gen.Select(Gen.UShort, Gen.Byte.Array[0, 64]).Sample((clientPort, payload) =>
+        Gen.Select(Gen.UShort, Gen.Byte.Array[0, 64]).ForAll((clientPort, payload) =>
         {
             byte[]? there = rig.ToBack(Frames.Frame(Packet(client, clientPort, vip, 80, payload)));
             Assert.NotNull(there);
@@ -37,7 +37,7 @@ public sealed class TranslatingTests
             PacketHeaders b = Rig.Headers(back);
             Assert.Equal((vip, 80, client, clientPort), (b.Source, b.SourcePort, b.Destination, b.DestinationPort));
             Assert.Equal((Frames.Client, Rig.FrontMac), (MacAddress.Read(back), MacAddress.Read(back.AsSpan(6))));
-        }, iter: 200, threads: 1);
+        }, iter: 200);
     }
 
     [Theory]

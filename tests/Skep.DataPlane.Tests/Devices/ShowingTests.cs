@@ -113,17 +113,16 @@ public sealed partial class ShowingTests
     public void A_machine_without_a_PCI_bus_has_none() => Assert.Empty(new DeviceTree("/nowhere").List());
 
     [Fact]
-    [FullOnly]
+    [Needs("dpdk")]
     public async Task This_machines_devices_are_those_that_dpdk_devbind_shows()
     {
         const string devbind = "/usr/bin/dpdk-devbind.py";
-        Assert.SkipUnless(File.Exists(devbind), "dpdk-devbind.py is not installed");
         using Process process = Process.Start(
             new ProcessStartInfo(devbind, ["--status-dev", "net"]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         Task<string> errors = process.StandardError.ReadToEndAsync();
         string output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.SkipUnless(process.ExitCode == 0, $"dpdk-devbind.py does not work here: {await errors}");
+        Assert.True(process.ExitCode == 0, $"dpdk-devbind.py failed: {await errors}");
         IEnumerable<(string, string, string, bool Success)> theirs = Line().Matches(output).Select(
             m => (m.Groups["address"].Value, m.Groups["if"].Value, m.Groups["driver"].Value, m.Groups["active"].Success));
         IEnumerable<(string Address, string, string, bool IsActive)> ours = new DeviceTree().List().Where(d => d.Id.IsNetwork).Select(

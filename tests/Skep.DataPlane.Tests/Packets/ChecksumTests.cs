@@ -8,7 +8,7 @@ public sealed class ChecksumTests
 {
     [Fact]
     public void The_vectorised_checksum_is_the_naive_one() =>
-        Gen.Byte.Array[0, 3000].Sample(data => Assert.Equal(NaiveChecksum.Of(data), Checksum.Of(data)), iter: 2000);
+        Gen.Byte.Array[0, 3000].ForAll(data => Assert.Equal(NaiveChecksum.Of(data), Checksum.Of(data)), iter: 2000);
 
     [Fact]
     public void Bytes_of_ones_lose_no_carry()
@@ -23,7 +23,7 @@ public sealed class ChecksumTests
 
     [Fact]
     public void A_sum_of_even_pieces_is_the_sum_of_the_whole() =>
-        Gen.Select(Gen.Byte.Array[0, 300], Gen.Int[0, 150]).Sample((data, cut) =>
+        Gen.Select(Gen.Byte.Array[0, 300], Gen.Int[0, 150]).ForAll((data, cut) =>
         {
             int at = Math.Min(cut * 2, data.Length & ~1);
             Assert.Equal(NaiveChecksum.Of(data), Checksum.Finish(Checksum.Add(Checksum.Add(0, data.AsSpan(0, at)), data.AsSpan(at))));
@@ -31,7 +31,7 @@ public sealed class ChecksumTests
 
     [Fact]
     public void An_incremental_update_equals_the_recomputed_checksum() =>
-        Gen.Select(Gen.Byte.Array[2, 200], Gen.Int[0, 90], Gen.UShort, Gen.UInt).Sample((data, where, word, words) =>
+        Gen.Select(Gen.Byte.Array[2, 200], Gen.Int[0, 90], Gen.UShort, Gen.UInt).ForAll((data, where, word, words) =>
         {
             // A header with its checksum in the first two bytes, as full recomputation would make it.
             data[0] = data[1] = 0;
@@ -55,7 +55,7 @@ public sealed class ChecksumTests
 
     [Fact]
     public void Changing_an_address_of_either_family_keeps_a_valid_checksum_valid() =>
-        Gen.Select(Gen.ULong, Gen.ULong, Gen.ULong, Gen.ULong, Gen.Bool).Sample((a, b, c, d, v4) =>
+        Gen.Select(Gen.ULong, Gen.ULong, Gen.ULong, Gen.ULong, Gen.Bool).ForAll((a, b, c, d, v4) =>
         {
             (IpAddr before, IpAddr after) = v4 ? (IpAddr.V4((uint)a), IpAddr.V4((uint)b)) : (new IpAddr(a, b), new IpAddr(c, d));
             byte[] data = new byte[2 + before.SizeBytes + 6];
@@ -70,7 +70,7 @@ public sealed class ChecksumTests
 
     [Fact]
     public void The_short_way_for_IPv4_headers_agrees_with_the_long_one() =>
-        Gen.Select(Gen.Byte.Array[20], Gen.Int[0, 3]).Sample((header, kind) =>
+        Gen.Select(Gen.Byte.Array[20], Gen.Int[0, 3]).ForAll((header, kind) =>
         {
             if (kind > 0)
             {

@@ -3,18 +3,19 @@ using Skep.DataPlane.Packets;
 namespace Skep.DataPlane.Tests.Packets;
 
 /// <summary>
-/// Mutated frames by the million (by tens of them with SKEP_SOAK), each at the very end of a page behind which nothing may be
+/// Mutated frames by the million (by tens of them in a soak run), each at the very end of a page behind which nothing may be
 /// read: reading past a frame by one byte would end the process.
 /// </summary>
 public sealed class FuzzingTests
 {
-    public static readonly int Rounds = Environment.GetEnvironmentVariable("SKEP_SOAK") is { Length: > 0 } ? 20_000_000 : 2_000_000;
+    public static readonly int Rounds = Seeds.For(2_000_000, 2_000_000, 20_000_000);
 
     [Fact]
+    [Slow]
     public void No_frame_makes_the_parser_throw_or_read_past_its_end()
     {
         using var page = new GuardedPage();
-        var random = new Random(20260711);
+        var random = new Random(Seeds.First + 20260711);
         byte[] buffer = new byte[GuardedPage.SizeBytes];
         int accepted = 0;
         for (int round = 0; round < Rounds; round++)

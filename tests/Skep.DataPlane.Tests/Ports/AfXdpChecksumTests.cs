@@ -13,7 +13,7 @@ public sealed class AfXdpChecksumTests
 
     [Fact]
     public void A_partial_checksum_is_completed_and_a_valid_one_is_left_alone() =>
-        Gen.Select(Gen.Byte.Array[0, 1400], Gen.Bool, Gen.Bool, Gen.Bool, Gen.UShort).Sample((payload, v6, tcp, tagged, port) =>
+        Gen.Select(Gen.Byte.Array[0, 1400], Gen.Bool, Gen.Bool, Gen.Bool, Gen.UShort).ForAll((payload, v6, tcp, tagged, port) =>
         {
             (IpAddr a, IpAddr b) = v6 ? (A6, B6) : (A4, B4);
             byte[] ip = tcp ? Frames.Tcp(a, port, b, 2, TcpFlags.Ack, payload) : Frames.Udp(a, port, b, 2, payload);

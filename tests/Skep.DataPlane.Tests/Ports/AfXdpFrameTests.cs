@@ -9,7 +9,7 @@ using Skep.DataPlane.Tests.Workers;
 namespace Skep.DataPlane.Tests.Ports;
 
 /// <summary>Frames by AF_XDP at one end of a cable, a packet socket at the other.</summary>
-[Integration]
+[Needs(Need.Root, "iproute2")]
 public sealed class AfXdpFrameTests
 {
     private const int Many = 3000;
@@ -117,9 +117,9 @@ public sealed class AfXdpFrameTests
         for (int i = 0; i < 40; i++)
         {
             Assert.True(farPool.TryCopy(frame, out Packet packet));
-            VethPair.Until("the packet socket takes a frame", () => there.Send([packet]) == 1);
+            Poll.Until("the packet socket takes a frame", () => there.Send([packet]) == 1);
         }
-        VethPair.Until(
+        Poll.Until(
             "the kernel counts what it could not hand over",
             () => here.ReadLosses() is var l && l.Missed == 24 && ((IPort)here).ReadMissed() == 24);
         var burst = new Packet[64];

@@ -9,7 +9,7 @@ using Skep.Linux;
 namespace Skep.DataPlane.Tests.Ports;
 
 /// <summary>What opening and closing an AF_XDP port does to the device, and what is said where it cannot be opened.</summary>
-[Integration]
+[Needs(Need.Root, "iproute2")]
 public sealed class AfXdpOpeningTests
 {
     private static readonly byte[] Frame = Frames.Ethernet(Frames.Client, Frames.Us, 0x88B5, new byte[60]);
@@ -35,7 +35,7 @@ public sealed class AfXdpOpeningTests
         AfXdpPort port = Open(net, pool);
         Assert.Equal(XdpProgram.Label, Bpf.ProgramName(Program(net)!.Value));
         port.Dispose();
-        VethPair.Until("the program is gone", () => Program(net) is null);
+        Poll.Until("the program is gone", () => Program(net) is null);
         Assert.Equal(pool.Buffers, pool.Available);
     }
 
@@ -183,7 +183,6 @@ public sealed class AfXdpOpeningTests
     [Fact]
     public void A_program_that_the_verifier_refuses_is_an_error_with_its_words()
     {
-        Netns.RequireRoot();
         byte[] log = new byte[4096];
         Assert.True(Bpf.LoadXdp("bad", [0x95], log) < 0);
         Assert.Contains("R0 !read_ok", System.Text.Encoding.ASCII.GetString(log), StringComparison.Ordinal);

@@ -9,7 +9,7 @@ using Skep.DataPlane.Tests.Workers;
 namespace Skep.DataPlane.Tests.Ports;
 
 /// <summary>A device that goes down and comes up again under an open port.</summary>
-[Integration]
+[Needs(Need.Root, "iproute2")]
 public sealed class LinkStateTests
 {
     private static readonly byte[] Sign = Frames.Ethernet(Frames.Client, Frames.Us, 0x88B5, new byte[60]);
@@ -36,8 +36,8 @@ public sealed class LinkStateTests
             }
             VethPair.Discard(here);
             Netns.Command($"{device} up");
-            VethPair.Until($"a frame leaves by {here.Name} again", () => Passes(here, there, pool));
-            VethPair.Until($"a frame comes by {here.Name} again", () => Passes(there, here, farPool));
+            Poll.Until($"a frame leaves by {here.Name} again", () => Passes(here, there, pool));
+            Poll.Until($"a frame comes by {here.Name} again", () => Passes(there, here, farPool));
         }
         // What the kernel held when it was closed came back too, or waits in no ring: a packet socket's is a copy.
         Assert.Equal(pool.Buffers, pool.Available);
@@ -54,7 +54,7 @@ public sealed class LinkStateTests
         foreach (string state in (string[])["down", "up"])
         {
             Netns.Command($"-n {net.Here} link set here {state}");
-            VethPair.Until($"a wait lasts after the device went {state}", () =>
+            Poll.Until($"a wait lasts after the device went {state}", () =>
             {
                 VethPair.Discard(here);
                 long start = Stopwatch.GetTimestamp();
@@ -75,7 +75,7 @@ public sealed class LinkStateTests
         {
             Try(there, pool);
         }
-        VethPair.Until("six of ten frames are counted as missed", () => here.ReadMissed() == 6);
+        Poll.Until("six of ten frames are counted as missed", () => here.ReadMissed() == 6);
     }
 
     private static void Try(IPort port, PacketPool pool)

@@ -28,7 +28,7 @@ public sealed class OffloadTests
 
     [Fact]
     public void A_large_tcp_frame_is_split_into_segments_that_add_up_to_it() =>
-        Gen.Select(Gen.Byte.Array[1, 20_000], Gen.Int[1, 1448], Gen.Bool, Gen.UInt).Sample((payload, size, v6, sequence) =>
+        Gen.Select(Gen.Byte.Array[1, 20_000], Gen.Int[1, 1448], Gen.Bool, Gen.UInt).ForAll((payload, size, v6, sequence) =>
         {
             using var pool = new PacketPool(1);
             byte[] frame = Frames.Frame(
@@ -80,7 +80,7 @@ public sealed class OffloadTests
 
     [Fact]
     public void A_partial_checksum_is_completed() =>
-        Gen.Select(Gen.Byte.Array[0, 1400], Gen.Bool, Gen.Bool).Sample((payload, v6, tcp) =>
+        Gen.Select(Gen.Byte.Array[0, 1400], Gen.Bool, Gen.Bool).ForAll((payload, v6, tcp) =>
         {
             (IpAddr a, IpAddr b) = v6 ? (A6, B6) : (A4, B4);
             byte[] right = Frames.Frame(tcp ? Frames.Tcp(a, 1, b, 2, TcpFlags.Ack, payload) : Frames.Udp(a, 1, b, 2, payload));

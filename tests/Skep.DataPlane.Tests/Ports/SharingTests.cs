@@ -8,7 +8,7 @@ using Skep.DataPlane.Tests.Workers;
 namespace Skep.DataPlane.Tests.Ports;
 
 /// <summary>A device whose frames come to several workers, each by a port of its own.</summary>
-[Integration]
+[Needs(Need.Root, "iproute2")]
 public sealed class SharingTests
 {
     private static readonly IpAddr Service = IpAddr.Parse("198.51.100.1");
@@ -104,7 +104,7 @@ public sealed class SharingTests
             before?.Invoke();
             int sent = 0;
             var burst = new Packet[32];
-            VethPair.Until($"{frames.Count} frames come by the {workers} ports", () =>
+            Poll.Until($"{frames.Count} frames come by the {workers} ports", () =>
             {
                 if (sent < frames.Count && farPool.TryCopy(frames[sent], out Packet packet))
                 {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Skep.DataPlane.Buffers;
 using Skep.DataPlane.Ports;
 using Skep.DataPlane.Tests.Workers;
@@ -8,12 +7,10 @@ namespace Skep.DataPlane.Tests.Ports;
 /// <summary>A cable between two network namespaces: "here" at our end, "there" at the other. Both are up, without addresses.</summary>
 internal sealed class VethPair : IDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private readonly Netns _net = new();
 
     public VethPair(string options = "")
     {
-        Netns.RequireRoot();
         try
         {
             Here = _net.Add("h");
@@ -45,18 +42,6 @@ internal sealed class VethPair : IDisposable
         Netns.Command($"-n {There} link set there{suffix} up");
     }
 
-    /// <summary>Waits until something is so.</summary>
-    /// <param name="phase">What is waited for, said if it does not come.</param>
-    public static void Until(string phase, Func<bool> isSo)
-    {
-        long start = Stopwatch.GetTimestamp();
-        while (!isSo())
-        {
-            Assert.True(Stopwatch.GetElapsedTime(start) < Timeout, $"within {Timeout}: {phase}");
-            Thread.Yield();
-        }
-    }
-
     /// <summary>Sends frames by one port, whatever fits at a time, and gives what the other received.</summary>
     public static List<byte[]> Carry(IPort from, IPort to, PacketPool pool, IReadOnlyList<byte[]> frames)
     {
@@ -64,7 +49,7 @@ internal sealed class VethPair : IDisposable
         var came = new List<byte[]>();
         int sent = 0;
         var burst = new Packet[32];
-        Until($"{frames.Count} frames from {from.Name} come by {to.Name}", () =>
+        Poll.Until($"{frames.Count} frames from {from.Name} come by {to.Name}", () =>
         {
             if (sent < frames.Count && sent - came.Count < underWay && pool.TryCopy(frames[sent], out Packet packet))
             {

@@ -13,7 +13,7 @@ using Skep.DataPlane.Workers;
 namespace Skep.DataPlane.Tests.Workers;
 
 /// <summary>Whatever comes by a real wire, the worker continues and no buffer is lost.</summary>
-[Integration]
+[Needs(Need.Root, "iproute2", "nftables")]
 public sealed class HostileWireTests
 {
     private const int Frames = 20_000;
@@ -49,7 +49,7 @@ public sealed class HostileWireTests
             }
             using var worker = new BalancerWorker<BusyWait>(
                 [new WorkerPort(front), new WorkerPort(back)], tables, pool, new FlowLimits { Capacity = 4096 }, TimeProvider.System);
-            var random = new Random(17);
+            var random = new Random(Seeds.First + 17);
             byte[] frame = new byte[2048];
             for (int i = 0; i < Frames; i++)
             {
@@ -60,7 +60,7 @@ public sealed class HostileWireTests
             }
             Assert.InRange(front.Counters.Received, Frames / 2, Frames + 100);
             byte[] opening = Tests.Frames.Frame(Tests.Frames.Tcp(IpAddr.Parse("192.0.2.99"), 4321, Service, 80, TcpFlags.Syn));
-            VethPair.Until("a connection's first packet reaches the backend", () =>
+            Poll.Until("a connection's first packet reaches the backend", () =>
             {
                 Put(client, farPool, opening);
                 worker.RunOnce();

@@ -11,14 +11,6 @@ internal sealed partial class Netns : IDisposable
     private static int _s_count;
     private readonly List<string> _names = [];
 
-    /// <summary>Skips the test where namespaces cannot be had.</summary>
-    public static void RequireRoot()
-    {
-        Assert.SkipUnless(Environment.UserName == "root", "network namespaces and packet sockets take root");
-        Assert.SkipUnless(Ip.Any(File.Exists), "the program ip (package iproute2) is not installed");
-        Assert.SkipUnless(File.Exists("/dev/net/tun"), "/dev/net/tun is not there");
-    }
-
     private static readonly string[] Ip = ["/usr/sbin/ip", "/sbin/ip", "/usr/bin/ip"];
 
     public string Add(string name)

@@ -7,7 +7,7 @@ using Skep.DataPlane.Packets;
 namespace Skep.DataPlane.Tests.Workers;
 
 /// <summary>The kernel's own TCP at both ends, ours in the middle.</summary>
-[Integration]
+[Needs(Need.Root, "iproute2", "nftables")]
 public sealed class RealTcpTests
 {
     [Theory]
@@ -17,7 +17,6 @@ public sealed class RealTcpTests
     [InlineData(true, true)]
     public void A_client_reaches_both_backends_through_the_balancer_and_they_see_its_own_address(bool v6, bool xdp)
     {
-        Netns.RequireRoot();
         using var net = new BalancedNet(xdp: xdp);
         foreach (int n in (int[])[1, 2])
         {
@@ -50,7 +49,6 @@ public sealed class RealTcpTests
     [InlineData(true, true)]
     public void Two_workers_share_the_connections_and_hand_over_replies_that_come_to_the_wrong_one(bool v6, bool xdp)
     {
-        Netns.RequireRoot();
         using var net = new BalancedNet(xdp: xdp, workers: 2);
         net.Serve(1, v6);
         net.Serve(2, v6);
@@ -59,7 +57,7 @@ public sealed class RealTcpTests
         // not to be expected.
         for (int connection = 0; connection < 60; connection++)
         {
-            Random.Shared.NextBytes(sent);
+            new Random(Seeds.First).NextBytes(sent);
             (string answer, string own, bool same) = net.Ask(v6, sent);
             Assert.True(same, $"connection {connection}: the bytes came back otherwise");
             Assert.Equal(own, answer.Split(' ')[1]);
@@ -78,7 +76,6 @@ public sealed class RealTcpTests
     [InlineData(true)]
     public void Connections_pass_again_once_a_link_that_was_down_is_up(bool xdp)
     {
-        Netns.RequireRoot();
         using var net = new BalancedNet(xdp: xdp);
         net.Serve(1, v6: false);
         net.Serve(2, v6: false);
@@ -88,7 +85,7 @@ public sealed class RealTcpTests
             Netns.Command($"-n {net.Balancer} link set front {state}");
         }
         byte[] much = new byte[200_000];
-        Random.Shared.NextBytes(much);
+        new Random(Seeds.First).NextBytes(much);
         Assert.True(net.Ask(v6: false, much).Same);
     }
 
@@ -100,10 +97,9 @@ public sealed class RealTcpTests
     [InlineData(true, true)]
     public void Backends_learn_of_a_narrower_link_to_the_client(bool v6, bool xdp)
     {
-        Netns.RequireRoot();
         using var net = new BalancedNet(xdp: xdp, frontMtu: 1300);
         byte[] much = new byte[500_000];
-        Random.Shared.NextBytes(much);
+        new Random(Seeds.First).NextBytes(much);
         net.Give(v6, much);
         Assert.Equal(much, net.Take(v6));
         net.StopWorker();
@@ -117,7 +113,6 @@ public sealed class RealTcpTests
     public void What_is_the_kernels_reaches_it_through_the_tap_device_and_comes_back(int workers)
     {
         const int connections = 40;
-        Netns.RequireRoot();
         using var net = new BalancedNet(tap: true, workers: workers);
         using Socket listener = Netns.Run(net.Balancer, () => BalancedNet.Listen(new IPEndPoint(IPAddress.Parse("192.0.2.1"), 2222)));
         Netns.Start(net.Balancer, () =>

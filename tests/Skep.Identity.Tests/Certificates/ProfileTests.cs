@@ -58,7 +58,7 @@ public sealed class ProfileTests
     }
 
     [Fact]
-    [Integration]
+    [Needs("openssl")]
     public void Openssl_follows_a_node_certificate_to_the_root()
     {
         using var directory = new TemporaryDirectory();
@@ -118,7 +118,7 @@ public sealed class ProfileTests
     }
 
     [Fact]
-    [Integration]
+    [Needs("openssl")]
     public void A_request_is_signed_by_its_own_key_and_names_nobody()
     {
         string text = OpenSsl.Run(TestCluster.NewRequest().Csr, "req", "-noout", "-text", "-verify");

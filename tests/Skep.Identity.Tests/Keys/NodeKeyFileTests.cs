@@ -224,7 +224,7 @@ public sealed class NodeKeyFileTests : IDisposable
     }
 
     [Fact]
-    [Integration]
+    [Needs("openssl")]
     public void Openssl_reads_the_key_once_the_headers_are_taken_off()
     {
         WriteNew(Open());

@@ -14,7 +14,7 @@ public sealed class RenewalTests
 
     [Fact]
     public void A_certificate_is_renewed_between_50_and_80_percent_of_its_life() =>
-        Gen.Select(Gen.Int[1, 100_000], Gen.Int).Sample((minutes, seed) =>
+        Gen.Select(Gen.Int[1, 100_000], Gen.Int).ForAll((minutes, seed) =>
         {
             var life = TimeSpan.FromMinutes(minutes);
             TimeSpan delay = RenewalSchedule.Delay(Start, Start + life, Start, new Random(seed));

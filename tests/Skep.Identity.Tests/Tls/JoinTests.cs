@@ -24,7 +24,7 @@ public sealed class JoinTests : IAsyncDisposable
     private readonly NodeKeyFile _keys;
     private readonly JoinToken _token;
     private readonly FakeTimeProvider _time = new(TimeProvider.System.GetUtcNow());
-    private readonly KeptLog<NodeCertificateClient> _log = new();
+    private readonly KeptLog _log = new();
     private TestServer? _server;
 
     public JoinTests()
@@ -273,7 +273,7 @@ public sealed class JoinTests : IAsyncDisposable
     private static CancellationToken Stop() => new CancellationTokenSource(Timeout).Token;
 
     private NodeCertificateClient Client(Func<string?> pick) =>
-        new(_state, _keys, pick, _time, _log);
+        new(_state, _keys, pick, _time, _log.For<NodeCertificateClient>());
 
     private async Task<NodeIdentity> JoinAsync(
         JoinToken? token, NodeSpec.Types.Availability availability = NodeSpec.Types.Availability.Active)

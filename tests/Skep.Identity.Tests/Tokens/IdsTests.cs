@@ -7,7 +7,7 @@ public sealed class IdsTests
 {
     [Fact]
     public void Every_id_has_25_characters_of_base36() =>
-        Gen.Int.Sample(seed => Ids.IsId(Ids.New(new Random(seed))));
+        Gen.Int.ForAll(seed => Ids.IsId(Ids.New(new Random(seed))));
 
     [Fact]
     public void No_two_ids_are_alike() => Assert.Equal(10_000, Enumerable.Range(0, 10_000).Select(_ => Ids.New()).Distinct().Count());
@@ -31,7 +31,7 @@ public sealed class IdsTests
 
     [Fact]
     public void Numbers_survive_base36() =>
-        Gen.Byte.Array[32].Sample(bytes =>
+        Gen.Byte.Array[32].ForAll(bytes =>
         {
             byte[] back = new byte[32];
             return Base36.TryDecode(Base36.Encode(bytes, 50), back) && back.AsSpan().SequenceEqual(bytes);

@@ -64,7 +64,7 @@ public sealed class JoinTokenTests
 
     [Fact]
     public void Whatever_is_read_is_written_back_unchanged() =>
-        Gen.Char["0123456789abcdefghijklmnopqrstuvwxyz-"].Array[0, 30].Sample(tail =>
+        Gen.Char["0123456789abcdefghijklmnopqrstuvwxyz-"].Array[0, 30].ForAll(tail =>
         {
             string text = Real[..^10] + new string(tail);
             return !JoinToken.TryParse(text, out JoinToken? token) || token.ToString() == text;

@@ -11,7 +11,7 @@ public sealed class UnlockKeyTests
 
     [Fact]
     public void A_key_survives_being_written_down() =>
-        Gen.Byte.Array[32].Sample(key => UnlockKey.Parse(UnlockKey.Format(key)).AsSpan().SequenceEqual(key));
+        Gen.Byte.Array[32].ForAll(key => UnlockKey.Parse(UnlockKey.Format(key)).AsSpan().SequenceEqual(key));
 
     [Fact]
     public void An_absent_key_is_an_empty_text() => Assert.Equal("", UnlockKey.Format([]));

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using System.Threading.Channels;
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -31,8 +30,8 @@ public sealed class AllocatorTests
     public async Task An_exhausted_subnet_is_logged_and_counted()
     {
         using var store = new ClusterStore(TimeProvider.System);
-        var log = new Warnings();
-        await using var allocator = new Allocator(store, TimeProvider.System, log);
+        var log = new KeptLog(LogLevel.Warning);
+        await using var allocator = new Allocator(store, TimeProvider.System, log.For<Allocator>());
         CancellationToken ct = TestContext.Current.CancellationToken;
         await store.UpdateAsync(
             tx =>
@@ -48,7 +47,7 @@ public sealed class AllocatorTests
 
         allocator.Start();
 
-        string warning = await log.Lines.Reader.ReadAsync(ct).AsTask().WaitAsync(TimeSpan.FromSeconds(60), ct);
+        string warning = (await log.NextAsync()).Message;
         Assert.Contains("network back has no free address in subnet 10.0.1.0/30 (2 addresses)", warning, StringComparison.Ordinal);
         List<int> counts = [];
         using var listener = new MeterListener();
@@ -82,19 +81,5 @@ public sealed class AllocatorTests
         {
             Assert.Fail($"timed out while waiting for {taskId} to become PENDING");
         }
-    }
-
-    private sealed class Warnings : ILogger<Allocator>
-    {
-        public Channel<string> Lines { get; } = Channel.CreateUnbounded<string>();
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Warning;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Lines.Writer.TryWrite(formatter(state, exception));
     }
 }

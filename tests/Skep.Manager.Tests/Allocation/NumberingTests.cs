@@ -40,7 +40,7 @@ public sealed class NumberingTests
 
     [Fact]
     public void Pools_and_port_tables_never_assign_anything_twice() =>
-        Gen.Int[0, int.MaxValue].Sample(seed =>
+        Gen.Int[0, int.MaxValue].ForAll(seed =>
         {
             var random = new Random(seed);
             var pool = new AddressPool(Subnet.Parse("10.9.0.0/27")!.Value);

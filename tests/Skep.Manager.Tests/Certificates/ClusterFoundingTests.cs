@@ -246,24 +246,13 @@ public sealed class ClusterBootstrapTests : IDisposable
             c.Spec.EncryptionConfig.AutoLockManagers = true;
             c.UnlockKeys.Add(new EncryptionKey { Subsystem = "swarm-manager", Key = ByteString.CopyFrom(unlockKey) });
         });
-        await UntilAsync(() => _keys.KeyEncryptionKey.Locks, "the key file was not locked");
+        await Poll.UntilAsync(() => _keys.KeyEncryptionKey.Locks, "the key file is locked");
         Assert.Throws<KeyLockedException>(() => new NodeKeyFile(_state, TimeProvider.System).Read());
         Assert.NotNull(new NodeKeyFile(_state, TimeProvider.System, unlockKey).Read().DataKeys.Current);
 
         await ChangeAsync(c => c.Spec.EncryptionConfig.AutoLockManagers = false);
-        await UntilAsync(() => !_keys.KeyEncryptionKey.Locks, "the key file was not unlocked");
+        await Poll.UntilAsync(() => !_keys.KeyEncryptionKey.Locks, "the key file is unlocked");
         Assert.NotNull(new NodeKeyFile(_state, TimeProvider.System).Read().DataKeys.Current);
-    }
-
-    private static async Task UntilAsync(Func<bool> condition, string otherwise)
-    {
-        using var pause = new SemaphoreSlim(0);
-        for (int i = 0; i < 2_000 && !condition(); i++)
-        {
-            await pause.WaitAsync(TimeSpan.FromMilliseconds(10));
-        }
-
-        Assert.True(condition(), otherwise);
     }
 
     private NodeIdentity Found() => ClusterBootstrap.Found(_state, _keys, TimeProvider.System);

@@ -15,7 +15,7 @@ public sealed class HostileRequestTests : IDisposable
     private readonly ControlCluster _cluster = new();
 
     [Fact]
-    public void A_service_spec_with_flipped_bytes_is_accepted_or_refused_as_its_plan_says() => Flipped(WholeSpec()).Sample(
+    public void A_service_spec_with_flipped_bytes_is_accepted_or_refused_as_its_plan_says() => Flipped(WholeSpec()).ForAll(
         bytes =>
         {
             if (TryRead(ServiceSpec.Parser, bytes) is { } spec)
@@ -38,11 +38,10 @@ public sealed class HostileRequestTests : IDisposable
                 }
             }
         },
-        iter: 3_000,
-        threads: 1);
+        iter: 3_000);
 
     [Fact]
-    public void A_cluster_spec_with_flipped_bytes_is_accepted_or_refused() => Flipped(_cluster.Cluster.Spec).Sample(
+    public void A_cluster_spec_with_flipped_bytes_is_accepted_or_refused() => Flipped(_cluster.Cluster.Spec).ForAll(
         bytes =>
         {
             if (TryRead(ClusterSpec.Parser, bytes) is { } spec)
@@ -51,8 +50,7 @@ public sealed class HostileRequestTests : IDisposable
                     new() { ClusterId = _cluster.Cluster.Id, ClusterVersion = _cluster.Cluster.Meta.Version, Spec = spec }, null!));
             }
         },
-        iter: 2_000,
-        threads: 1);
+        iter: 2_000);
 
     [Fact]
     public void A_network_spec_with_flipped_bytes_is_accepted_or_refused() => Flipped(new NetworkSpec
@@ -64,7 +62,7 @@ public sealed class HostileRequestTests : IDisposable
             Driver = new() { Name = "default" },
             Configs = { new IPAMConfig { Subnet = "10.1.0.0/16", Range = "10.1.1.0/24", Gateway = "10.1.0.1" } },
         },
-    }).Sample(
+    }).ForAll(
         bytes =>
         {
             if (TryRead(NetworkSpec.Parser, bytes) is { } spec)
@@ -72,8 +70,7 @@ public sealed class HostileRequestTests : IDisposable
                 TakenOrRefused(() => _cluster.Api.CreateNetwork(new() { Spec = spec }, null!));
             }
         },
-        iter: 2_000,
-        threads: 1);
+        iter: 2_000);
 
     public void Dispose() => _cluster.Dispose();
 

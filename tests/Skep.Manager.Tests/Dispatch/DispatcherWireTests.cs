@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Skep.Identity.Authorization;
 using Skep.Manager.Tests.Support;
 
@@ -22,10 +21,10 @@ public sealed class DispatcherWireTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _f = await DispatchFixture.StartedAsync("n1");
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(k => k.Listen(System.Net.IPAddress.Loopback, 0, l => l.Protocols = HttpProtocols.Http2));
-        builder.Services.AddGrpc(o => o.Interceptors.Add<NodeFromHeader>());
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore()
+            .ConfigureKestrel(k => k.Listen(System.Net.IPAddress.Loopback, 0, l => l.Protocols = HttpProtocols.Http2));
+        builder.Services.AddRoutingCore().AddGrpc(o => o.Interceptors.Add<NodeFromHeader>());
         builder.Services.AddSingleton(_f.Service);
         _app = builder.Build();
         _app.MapGrpcService<Manager.Dispatch.DispatcherService>();

@@ -9,7 +9,7 @@ public sealed class ExpiryQueueTests
     public void The_queue_returns_exactly_the_expired_entries()
     {
         Gen<(int Id, int What, int Delay)> step = Gen.Select(Gen.Int[0, 5], Gen.Int[0, 3], Gen.Int[1, 20]);
-        step.Array[1, 200].Sample(steps =>
+        step.Array[1, 200].ForAll(steps =>
         {
             var queue = new ExpiryQueue();
             var table = new Dictionary<string, TimeSpan>();

@@ -14,14 +14,14 @@ namespace Skep.Manager.Tests.Endpoints;
 /// Random commits, withdrawals, slow nodes, reconnects, leader changes and recoveries that lose commits. After each update, a node's table
 /// must equal the one computed from scratch, and <see cref="Replica"/> asserts that versions never decrease.
 /// </summary>
-[Integration]
+[Slow]
 public sealed class EndpointSimulationTests
 {
     [Fact]
     public void Every_node_applies_exactly_its_part_of_the_table()
     {
         (int updates, int catchUps, int withdrawals, int routed) = (0, 0, 0, 0);
-        for (int seed = 1; seed <= 40; seed++)
+        foreach (int seed in Seeds.Take(40, from: 1))
         {
             using var run = new Run(seed);
             if (Record.Exception(() => run.Play(steps: 1500)) is { } failure)

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -7,7 +6,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Identity.Authorization;
 using Skep.Manager.Endpoints;
@@ -19,13 +17,13 @@ using static Skep.Manager.Tests.Endpoints.Objects;
 namespace Skep.Manager.Tests.Endpoints;
 
 /// <summary>The endpoint table as nodes meet it: over HTTP/2, on a clock that stands still until a test moves it.</summary>
-public sealed class EndpointsWireTests : IAsyncLifetime, ILogger<EndpointHub>
+public sealed class EndpointsWireTests : IAsyncLifetime
 {
     private const string NodeHeader = "node";
 
     private readonly FakeTimeProvider _time = new();
     private readonly Network _net = Overlay("net");
-    private readonly ConcurrentQueue<string> _log = new();
+    private readonly KeptLog _log = new();
     private ClusterStore _store = null!;
     private EndpointHub _hub = null!;
     private WebApplication _app = null!;
@@ -38,11 +36,11 @@ public sealed class EndpointsWireTests : IAsyncLifetime, ILogger<EndpointHub>
         _store = new(_time);
         _store.Put(NodeAt("n1"), NodeAt("n2"));
         _store.Put(Running("a", "n1").On(_net, "10.0.0.1/16"), Running("b", "n2").On(_net, "10.0.0.2/16"));
-        _hub = new(_store, _time, this);
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(k => k.Listen(System.Net.IPAddress.Loopback, 0, l => l.Protocols = HttpProtocols.Http2));
-        builder.Services.AddGrpc(o => o.Interceptors.Add<NodeFromHeader>());
+        _hub = new(_store, _time, _log.For<EndpointHub>());
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore()
+            .ConfigureKestrel(k => k.Listen(System.Net.IPAddress.Loopback, 0, l => l.Protocols = HttpProtocols.Http2));
+        builder.Services.AddRoutingCore().AddGrpc(o => o.Interceptors.Add<NodeFromHeader>());
         builder.Services.AddSingleton(new EndpointsService(_hub, _time));
         _app = builder.Build();
         _app.MapGrpcService<EndpointsService>();
@@ -97,8 +95,8 @@ public sealed class EndpointsWireTests : IAsyncLifetime, ILogger<EndpointHub>
 
         Assert.Equal(1u, (await withdrawing).PendingNodes);
         Assert.Equal(1u, (await WithdrawAsync("n2", "b")).PendingNodes);
-        await UntilAsync(() => !_log.IsEmpty, "the warning");
-        Assert.Contains("host-n2", Assert.Single(_log), StringComparison.Ordinal);
+        await Poll.UntilAsync(() => _log.HasNext, "the warning");
+        Assert.Contains("host-n2", Assert.Single(_log.Lines), StringComparison.Ordinal);
         Assert.Equal(1, _hub.LaggingCount);
         Assert.Equal("n2", Assert.Single(_hub.LaggingNodes));
     }
@@ -142,7 +140,7 @@ public sealed class EndpointsWireTests : IAsyncLifetime, ILogger<EndpointHub>
             Assert.Equal(StatusCode.Aborted, await StatusOfAsync(first.ReceiveAsync()));
             Assert.Equal(1, _hub.WatcherCount);
         }
-        await UntilAsync(() => _hub.WatcherCount == 0, "the watcher is closed");
+        await Poll.UntilAsync(() => _hub.WatcherCount == 0, "the watcher is closed");
     }
 
     [Fact]
@@ -163,32 +161,14 @@ public sealed class EndpointsWireTests : IAsyncLifetime, ILogger<EndpointHub>
         Assert.False(after.Table.Tasks.First().Serving);
     }
 
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        _log.Enqueue(formatter(state, exception));
-
     private static Metadata As(string node) => new() { { NodeHeader, node } };
 
     private static async Task<StatusCode> StatusOfAsync(Task call) => (await Assert.ThrowsAsync<RpcException>(() => call)).StatusCode;
 
-    private static async Task UntilAsync(Func<bool> condition, string phase)
-    {
-        long deadline = Environment.TickCount64 + 20_000;
-        while (!condition())
-        {
-            Assert.True(Environment.TickCount64 < deadline, $"timed out: {phase}");
-            await Task.Yield();
-        }
-    }
-
     private Task LeadAsync()
     {
         _hub.Start();
-        return UntilAsync(() => _hub.IsRunning, "the loop starts");
+        return Poll.UntilAsync(() => _hub.IsRunning, "the loop starts");
     }
 
     private Task<WithdrawResponse> WithdrawAsync(string node, string task) =>

@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Grpc.Core;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Manager.Images;
 using Skep.Manager.Stacks;
@@ -12,8 +10,9 @@ using Skep.V1;
 namespace Skep.Manager.Tests.Images;
 
 /// <summary>Managers m1, m2, … with the real image services and directories. m1 leads; other stores lag until they catch up.</summary>
-internal sealed class ImageCluster : IDisposable, ILogger
+internal sealed class ImageCluster : IDisposable
 {
+    private readonly KeptLog _log = new();
     private readonly string _root = Directory.CreateTempSubdirectory("skep-images-").FullName;
 
     public ImageCluster(int managers = 3, ClusterStore? store = null)
@@ -34,7 +33,7 @@ internal sealed class ImageCluster : IDisposable, ILogger
 
     public ClusterImagesService Api => Leader.Parts.ImagesService;
 
-    public ConcurrentQueue<string> Log { get; } = [];
+    public IReadOnlyList<string> Log => _log.Lines;
 
     public async Task<IList<string>> StartAsync(PushImageRequest request) => (await Api.StartPush(request, Call)).MissingDigests;
 
@@ -65,7 +64,7 @@ internal sealed class ImageCluster : IDisposable, ILogger
 
     public Task<List<string>> ProblemsAsync() => Leader.Parts.ProblemsAsync(CancellationToken.None);
 
-    public ImageCollector NewCollector() => new(Store, Leader.Parts.Uses, Time, this);
+    public ImageCollector NewCollector() => new(Store, Leader.Parts.Uses, Time, _log);
 
     /// <summary>Lets each manager that is up fetch what it lacks.</summary>
     public async Task ReplicateAsync()
@@ -83,13 +82,6 @@ internal sealed class ImageCluster : IDisposable, ILogger
         Task.WhenAll(Managers.Select(static m => m.Parts.DisposeAsync().AsTask())).GetAwaiter().GetResult();
         Directory.Delete(_root, recursive: true);
     }
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? e, Func<TState, Exception?, string> format) =>
-        Log.Enqueue(format(state, e));
 
     internal sealed class Member : IImagePeers
     {
@@ -123,8 +115,8 @@ internal sealed class ImageCluster : IDisposable, ILogger
 
         public void Restart()
         {
-            var blobs = new BlobStore(new(Root, _cluster.Time), Measure, _cluster.Time, _cluster);
-            Parts = new(_store, blobs, this, new(StoredDeployments.PendingSpecs), _cluster.Time, _cluster);
+            var blobs = new BlobStore(new(Root, _cluster.Time), Measure, _cluster.Time, _cluster._log);
+            Parts = new(_store, blobs, this, new(StoredDeployments.PendingSpecs), _cluster.Time, _cluster._log);
         }
 
         public bool Has(TestImage image) => image.Blobs.All(b => File.Exists(Parts.Blobs.Files.PathOf(b.Digest)));

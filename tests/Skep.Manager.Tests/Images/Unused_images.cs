@@ -97,7 +97,7 @@ public sealed class Unused_images : IDisposable
     }
 
     [Theory]
-    [Integration]
+    [Slow]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -19,7 +19,7 @@ public sealed class A_scheduled_job
     private IEnumerable<Result> Results => _job.State.Runs.Reverse().Select(static run => run.State);
 
     [Fact]
-    [Integration]
+    [Needs("tzdata")]
     public void Does_not_run_at_create_update_or_rollback_and_is_healthy_meanwhile()
     {
         _job.Create("0 3 * * *", static s => s.Annotations.Labels["skep.time-zone"] = "Europe/Berlin");
@@ -248,7 +248,7 @@ public sealed class A_scheduled_job
     }
 
     [Fact]
-    [Integration]
+    [Needs("tzdata")]
     public void Is_rejected_with_an_unknown_zone_or_another_mode()
     {
         string ErrorOf(Action<ServiceSpec> change) => Assert.Throws<RpcException>(() => _job.Create("@daily", change)).Message;
@@ -268,7 +268,7 @@ public sealed class A_scheduled_job
     }
 
     [Fact]
-    [Integration]
+    [Needs("tzdata")]
     public void Has_a_bounded_history_after_a_year_and_leaves_nothing_when_it_is_removed()
     {
         _job.Create("30 2 * * *", static s => s.Annotations.Labels["skep.time-zone"] = "Europe/Berlin");

@@ -6,13 +6,13 @@ using Skep.V1;
 
 namespace Skep.Manager.Tests.Jobs;
 
-[Integration]
+[Slow]
 public sealed class ScheduleSimulationTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
+    public static TheoryData<int> AllSeeds => [.. Seeds.Take(12, from: 1)];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(AllSeeds))]
     public void Every_time_is_triggered_or_skipped_once_and_only_one_run_has_wanted_tasks(int seed)
     {
         var job = new JobCluster(seed);

@@ -30,12 +30,7 @@ internal sealed class LogFixture : IAsyncDisposable
     {
         var fixture = new LogFixture();
         fixture.Hub.Start();
-        long deadline = Environment.TickCount64 + 20_000;
-        while (!fixture.IsRunning())
-        {
-            Assert.True(Environment.TickCount64 < deadline, "timed out: the hub starts");
-            await Task.Yield();
-        }
+        await Poll.UntilAsync("the hub starts", fixture.IsRunning);
         return fixture;
     }
 

@@ -14,7 +14,7 @@ public sealed class A_history_of_usage
     private readonly HistoryTable _table = new(maxDetailed: 1, maxObjects: 2);
 
     [Fact]
-    public void Is_off_by_at_most_a_twentieth_of_a_percent() => Gen.Double[-5, 18].Sample(static exponent =>
+    public void Is_off_by_at_most_a_twentieth_of_a_percent() => Gen.Double[-5, 18].ForAll(static exponent =>
     {
         double metric = Math.Pow(10, exponent);
         var ring = new SampleRing(10, 60);

@@ -13,6 +13,7 @@ public sealed class A_burst_of_tasks
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Slow]
     public void Never_has_more_in_flight_than_the_window_and_completes_through_slow_nodes_and_new_leaders(int seed)
     {
         var manager = new LittleManager(nodes: 20, seed) { HasScheduler = true };

@@ -9,10 +9,10 @@ namespace Skep.Manager.Tests.Orchestration;
 /// drained, lost and come back, leaders change; at every moment what must hold holds, and when the storm is over all comes to
 /// rest. A seed that fails prints itself and gives the same storm again.
 /// </summary>
-[Integration]
+[Slow]
 public sealed class SimulationTests
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("SKEP_SOAK") is { Length: > 0 } ? 250 : 10;
+    private static readonly int BlockSize = Seeds.For(10, 10, 250);
 
     [Theory]
     [InlineData(0)]
@@ -21,7 +21,7 @@ public sealed class SimulationTests
     [InlineData(3)]
     public void After_any_events_the_invariants_hold_and_the_services_settle(int block)
     {
-        for (int seed = block * Seeds; seed < (block + 1) * Seeds; seed++)
+        foreach (int seed in Seeds.Take(BlockSize, from: block * BlockSize))
         {
             try
             {

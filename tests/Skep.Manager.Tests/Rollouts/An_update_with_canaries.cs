@@ -190,9 +190,10 @@ public sealed class An_update_with_canaries
     }
 
     [Fact]
+    [Slow]
     public void Never_gives_a_replica_an_unpromoted_spec_in_a_storm()
     {
-        for (int seed = 1; seed <= 20; seed++)
+        foreach (int seed in Seeds.Take(20, from: 1))
         {
             var c = new RolloutCluster(Canary("2"), seed);
             HashSet<string> promoted = ["v1"];

@@ -9,18 +9,18 @@ using static Docker.Swarmkit.V1.PortConfig.Types;
 namespace Skep.Manager.Tests.Scheduling;
 
 /// <summary>Random clusters live through random changes; after every round what was decided is held against brute force.</summary>
-[Integration]
+[Slow]
 public sealed class SchedulerSimulationTests
 {
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
     public void Nothing_is_ever_over_committed_and_only_tasks_that_do_not_fit_wait() =>
-        Gen.Int[0, int.MaxValue].Sample(seed => new World(seed).Live(rounds: 12), iter: 150);
+        Gen.Int[0, int.MaxValue].ForAll(seed => new World(seed).Live(rounds: 12), iter: 150);
 
     [Fact]
     public void Tasks_alike_on_nodes_alike_differ_by_at_most_one() =>
-        Gen.Select(Gen.Int[1, 20], Gen.Int[1, 100]).Sample((nodes, tasks) =>
+        Gen.Select(Gen.Int[1, 20], Gen.Int[1, 100]).ForAll((nodes, tasks) =>
         {
             var core = new SchedulerCore();
             for (int i = 0; i < nodes; i++)

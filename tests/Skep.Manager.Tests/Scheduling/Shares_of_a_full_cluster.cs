@@ -150,12 +150,13 @@ public sealed class Shares_of_a_full_cluster
     }
 
     [Fact]
-    [Integration]
+    [Slow]
     public void Settle_and_do_not_oscillate()
     {
         string[] shares = ["a", "b", "c", "c/x", "c/y"];
         int stopped = 0;
-        for (int seed = 1; seed <= (Environment.GetEnvironmentVariable("SKEP_SOAK") is null ? 60 : 4000); seed++)
+        int seeds = Seeds.For(60, 200, 4000);
+        foreach (int seed in Seeds.Take(seeds, from: 1))
         {
             var c = new ContendedCluster(1 + (seed % 4), seed);
             Random random = c.Manager.Random;
@@ -184,6 +185,6 @@ public sealed class Shares_of_a_full_cluster
                 $"seed {seed} preempts a slot again and again\n{c.Describe()}");
             stopped += settled;
         }
-        Assert.True(stopped > 60, "the seeds must cause preemptions");
+        Assert.True(stopped > seeds, "the seeds must cause preemptions");
     }
 }

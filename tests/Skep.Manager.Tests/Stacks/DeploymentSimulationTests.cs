@@ -16,17 +16,17 @@ namespace Skep.Manager.Tests.Stacks;
 /// Deploys random revisions of a stack with the real service, loops and store. The leader changes after every write of a deployment, jobs
 /// and updates fail, deployments supersede each other or lose their leader, and a user changes services in between.
 /// </summary>
-[Integration]
+[Slow]
 public sealed class DeploymentSimulationTests
 {
-    private static readonly int Seeds = Environment.GetEnvironmentVariable("SKEP_SOAK") is { Length: > 0 } ? 100 : 3;
+    private static readonly int BlockSize = Seeds.For(3, 10, 100);
 
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
     public void Services_change_in_order_and_at_most_once_per_deployment_and_nothing_leaks(int block) =>
-        Assert.All(Enumerable.Range(block * Seeds, Seeds), static seed => new Simulation(seed).Run());
+        Assert.All(Seeds.Take(BlockSize, from: block * BlockSize), static seed => new Simulation(seed).Run());
 
     private sealed class Simulation
     {

@@ -18,9 +18,10 @@ namespace Skep.Manager.Tests.Stacks;
 /// <summary>
 /// The real Stacks service and loops on a <see cref="LittleManager"/>. Tasks of the image "crash" fail, and jobs complete after 1 s.
 /// </summary>
-internal sealed class StackCluster : IProposer, ILogger
+internal sealed class StackCluster : IProposer
 {
     private readonly SharedFleet _fleet = new();
+    private readonly KeptLog _log = new(LogLevel.Warning);
     private int _writesLeft = int.MaxValue;
 
     public StackCluster(int seed = 1)
@@ -44,7 +45,7 @@ internal sealed class StackCluster : IProposer, ILogger
 
     public Dictionary<string, SiteCertificateStatus> Certificates { get; } = [];
 
-    public List<string> Warnings { get; } = [];
+    public IReadOnlyList<string> Warnings => _log.Lines;
 
     /// <summary>Runs before each transaction is committed.</summary>
     public Action? OnWrite { get; set; }
@@ -62,13 +63,13 @@ internal sealed class StackCluster : IProposer, ILogger
     public void ChangeLeader()
     {
         Manager.StartManager();
-        Routes = new(Store, Manager.Time, this) { Connected = () => Routers, Certificates = (_, _) => Certificates };
+        Routes = new(Store, Manager.Time, _log) { Connected = () => Routers, Certificates = (_, _) => Certificates };
         Why = new(Store, Manager.Waiting, _fleet, Manager.Time)
         {
             Routes = Routes,
             TroubledStacks = () => StoredDeployments.Troubled(Store),
         };
-        Stacks = new(Store, _fleet, Why, Manager.Time, this);
+        Stacks = new(Store, _fleet, Why, Manager.Time, _log);
         Manager.Start(Stacks.NewDeployer());
         Manager.Start(Stacks.NewSweeper());
         Manager.Start(new ClaimKeeper(Store));
@@ -157,13 +158,6 @@ internal sealed class StackCluster : IProposer, ILogger
         Array.ForEach(transactions, entry => Store.Apply(Store.Version + 1, entry));
         return Task.FromResult(Store.Version);
     }
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
-
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? e, Func<TState, Exception?, string> format) =>
-        Warnings.Add(format(state, e));
 
     private static T Result<T>(Task<T> call)
     {

@@ -9,14 +9,13 @@ using Skep.V1;
 namespace Skep.Manager.Tests.Why;
 
 /// <summary>Random services are changed at random: what was told before is what the orchestrator and the scheduler make of it.</summary>
-[Integration]
+[Slow]
 public sealed class WillFitSimulationTests
 {
     [Fact]
     public void What_is_told_beforehand_comes_true()
     {
-        int seeds = Environment.GetEnvironmentVariable("SKEP_SOAK") is { Length: > 0 } ? 600 : 60;
-        for (int seed = 0; seed < seeds; seed++)
+        foreach (int seed in Seeds.Take(Seeds.For(60, 60, 600)))
         {
             Live(seed);
         }

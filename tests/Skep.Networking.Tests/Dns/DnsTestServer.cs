@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Networking.Dns;
 using static Skep.Networking.Tests.Dns.Entries;
@@ -30,7 +28,7 @@ internal sealed class DnsTestServer : IAsyncDisposable
 
     public FakeTimeProvider Time { get; } = new();
 
-    public DnsTestLog Log { get; } = new();
+    public KeptLog Log { get; } = new();
 
     public IPEndPoint[] Resolvers { get; set; } = [];
 
@@ -150,25 +148,5 @@ internal sealed class FakeResolver : IDisposable
     {
         Udp.Dispose();
         _tcp.Dispose();
-    }
-}
-
-internal sealed class DnsTestLog : ILogger
-{
-    public ConcurrentQueue<string> Lines { get; } = new();
-
-    public Action<string>? OnLine { get; set; }
-
-    public IDisposable? BeginScope<TState>(TState state)
-        where TState : notnull => null;
-
-    public bool IsEnabled(LogLevel logLevel) => true;
-
-    public void Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-    {
-        string line = $"{formatter(state, exception)}{exception}";
-        Lines.Enqueue(line);
-        OnLine?.Invoke(line);
     }
 }

@@ -19,7 +19,7 @@ public sealed class HostResolversTests
     {
         string path = Path.GetTempFileName();
         var time = new FakeTimeProvider();
-        var log = new DnsTestLog();
+        var log = new KeptLog();
         var resolvers = new HostResolvers(path, time, new(log, time));
         string After(int milliseconds)
         {

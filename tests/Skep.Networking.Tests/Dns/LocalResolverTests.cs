@@ -118,7 +118,7 @@ public sealed class LocalResolverTests
 
     [Fact]
     public void Matches_the_table_after_any_sequence_of_changes() =>
-        Gen.Select(Gen.Int[0, 5], Gen.Int[0, 2], Gen.Int[0, 3], Gen.Bool).Array[1, 40].Sample(
+        Gen.Select(Gen.Int[0, 5], Gen.Int[0, 2], Gen.Int[0, 3], Gen.Bool).Array[1, 40].ForAll(
             changes =>
             {
                 var test = new LocalResolverTests { _client = DnsClient.Of(Client("c", On("n", "10.0.9.9"))) };
@@ -144,7 +144,7 @@ public sealed class LocalResolverTests
                         test.Resolve(Query("shared")).Response?.Records.Order());
                 }
             },
-            iter: 300, seed: "0000000000001", threads: 1);
+            iter: 300);
 
     [Theory]
     [InlineData(A, 0, false, 30, true)]
@@ -254,7 +254,7 @@ public sealed class LocalResolverTests
                 [.. edits.Aggregate(message, (m, e) => m.With(e.Item1 % m.Length, e.Item2))[..^Math.Max(cut, 0)], .. tail]);
         HashSet<Outcome> outcomes = [];
 
-        Gen.Frequency((9, mutated), (1, value.Array[0, 600])).Sample(
+        Gen.Frequency((9, mutated), (1, value.Array[0, 600])).ForAll(
             message =>
             {
                 if (message.Length < 12 || message[2] >= 0x80)
@@ -273,7 +273,7 @@ public sealed class LocalResolverTests
                 bool matches = Upstream.Matches(valid[2], sent, message.With(2, message[2] | 0x80));
                 Assert.True(!matches || message.AsSpan().StartsWith(valid[2].AsSpan(0, 2)));
             },
-            iter: 50_000, seed: "0000000000001", threads: 1);
+            iter: 50_000);
 
         Assert.Equal([Outcome.Local, Outcome.Forwarded, Outcome.Refused, Outcome.Malformed], outcomes.Order());
     }

@@ -5,7 +5,7 @@ using static Skep.Networking.Tests.Dns.Entries;
 namespace Skep.Networking.Tests.Dns;
 
 /// <summary>BIND's client validates the server's messages.</summary>
-[Integration]
+[Needs("bind9-dnsutils")]
 public sealed class The_dig_command : IAsyncDisposable
 {
     private const string Dig = "/usr/bin/dig";
@@ -49,7 +49,6 @@ public sealed class The_dig_command : IAsyncDisposable
 
     private async Task<string> DigAsync(string arguments)
     {
-        Assert.SkipUnless(File.Exists(Dig), "dig is not installed");
         string server = $"-r -b {DnsTestServer.ClientA} -p {_server.Service.LocalEndPoint!.Port} @127.0.0.1 +time=60 +tries=1";
         using Process dig = Process.Start(new ProcessStartInfo(Dig, $"{server} {arguments}") { RedirectStandardOutput = true })!;
         string output = await dig.StandardOutput.ReadToEndAsync();

@@ -10,7 +10,7 @@ using Outcome = Skep.V1.ConnectProbe.Types.Outcome;
 namespace Skep.Networking.Tests.Probes;
 
 /// <summary>The task is a process in a network namespace that has only a loopback link, with the subnet 10.9.0.0/24 on it.</summary>
-[Integration]
+[Needs(Need.Root, "iproute2")]
 public sealed class Probes_in_a_namespace : IDisposable
 {
     private static readonly OverlayNetwork Network =
@@ -20,7 +20,6 @@ public sealed class Probes_in_a_namespace : IDisposable
 
     public Probes_in_a_namespace()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "network namespaces need root");
         const string Script = "ip link set lo up && ip addr add 10.9.0.2/24 dev lo && echo ready && exec cat";
         string[] arguments = ["--net", "sh", "-c", Script];
         _task = Process.Start(new ProcessStartInfo("unshare", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!;

@@ -51,14 +51,6 @@ public sealed class A_node_without_a_data_path : IAsyncDisposable
 
     private static int PortOf(Socket socket) => ((IPEndPoint)socket.LocalEndPoint!).Port;
 
-    private static int FreePort(ProtocolType protocol = ProtocolType.Tcp)
-    {
-        using var socket = new Socket(
-            AddressFamily.InterNetwork, protocol == ProtocolType.Tcp ? SocketType.Stream : SocketType.Dgram, protocol);
-        socket.Bind(new IPEndPoint(IPAddress.Any, 0));
-        return PortOf(socket);
-    }
-
     private static Socket Listen(IPAddress address, int port = 0)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -93,7 +85,7 @@ public sealed class A_node_without_a_data_path : IAsyncDisposable
     public async Task Data_sent_to_the_published_port_reaches_the_task_and_each_direction_closes_separately()
     {
         using Socket task = Listen(IPAddress.Loopback);
-        int port = FreePort();
+        int port = Ports.Free();
         await _network.ServeAsync(Published("t", port, PortOf(task)), IPAddress.Loopback, _deadline.Token);
 
         using Socket client = await ConnectAsync(port);
@@ -114,7 +106,7 @@ public sealed class A_node_without_a_data_path : IAsyncDisposable
     {
         using Socket one = Listen(IPAddress.Parse("127.0.0.2"));
         using Socket two = Listen(IPAddress.Parse("127.0.0.3"), PortOf(one));
-        int port = FreePort();
+        int port = Ports.Free();
         await _network.ServeAsync(Published("one", port, PortOf(one)), IPAddress.Parse("127.0.0.2"), _deadline.Token);
         await _network.ServeAsync(Published("two", port, PortOf(one)), IPAddress.Parse("127.0.0.3"), _deadline.Token);
         await _network.ServeAsync(Published("dead", port, PortOf(one)), IPAddress.Parse("127.0.0.4"), _deadline.Token);
@@ -156,7 +148,7 @@ public sealed class A_node_without_a_data_path : IAsyncDisposable
     public async Task A_port_in_use_is_reported_and_opened_once_it_is_free()
     {
         using Socket task = Listen(IPAddress.Loopback);
-        int port = FreePort();
+        int port = Ports.Free();
         Socket other = Listen(IPAddress.Any, port);
         await _network.ServeAsync(Published("t", port, PortOf(task)), IPAddress.Loopback, _deadline.Token);
         await UntilAsync("t", $"published port {port}/tcp is not open on this node: it is in use by another process");
@@ -172,7 +164,7 @@ public sealed class A_node_without_a_data_path : IAsyncDisposable
     public async Task A_port_without_tasks_is_closed_but_open_connections_continue()
     {
         using Socket task = Listen(IPAddress.Loopback);
-        int port = FreePort();
+        int port = Ports.Free();
         await _network.ServeAsync(Published("t", port, PortOf(task)), IPAddress.Loopback, _deadline.Token);
         using Socket client = await ConnectAsync(port);
         using Socket server = await task.AcceptAsync(_deadline.Token);
@@ -188,7 +180,7 @@ public sealed class A_node_without_a_data_path : IAsyncDisposable
     public async Task Datagrams_reach_the_task_and_its_responses_the_client()
     {
         using var task = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
-        int port = FreePort(ProtocolType.Udp);
+        int port = Ports.Free();
         await _network.ServeAsync(
             Published("t", port, PortOf(task.Client), PortConfig.Types.Protocol.Udp), IPAddress.Loopback, _deadline.Token);
 
@@ -209,7 +201,7 @@ public sealed class A_node_without_a_data_path : IAsyncDisposable
     {
         using UdpClient old = new(new IPEndPoint(IPAddress.Loopback, 0)), next = new(new IPEndPoint(IPAddress.Loopback, 0));
         using var client = new UdpClient(0, AddressFamily.InterNetwork);
-        int port = FreePort(ProtocolType.Udp);
+        int port = Ports.Free();
         Task ServeAsync(string id, UdpClient task) => _network.ServeAsync(
             Published(id, port, PortOf(task.Client), PortConfig.Types.Protocol.Udp), IPAddress.Loopback, _deadline.Token);
         await ServeAsync("old", old);

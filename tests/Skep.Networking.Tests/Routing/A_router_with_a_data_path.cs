@@ -8,13 +8,11 @@ using static Skep.Networking.Tests.Routing.TestMachines;
 namespace Skep.Networking.Tests.Routing;
 
 /// <summary>The router is on node 0, which has no networks. The tasks are on node 1.</summary>
-[Integration]
+[Needs(Need.Root, "iproute2", "nftables", "iptables")]
 public sealed class A_router_with_a_data_path
 {
     private const string Refused =
         "port 80 refused the connection; check that the task listens on this port, and on all addresses (0.0.0.0)";
-
-    public A_router_with_a_data_path() => Assert.SkipUnless(Environment.IsPrivilegedProcess, "network namespaces need root");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 

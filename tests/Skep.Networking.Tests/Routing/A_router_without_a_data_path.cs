@@ -43,7 +43,7 @@ public sealed class A_router_without_a_data_path : IDisposable
     [Fact]
     public async Task Does_not_keep_an_update_from_the_node_when_it_fails()
     {
-        var log = new DnsTestLog();
+        var log = new KeptLog();
         await using NodeNetwork network = Start(log);
         using IDisposable watch = network.WatchRoutes(static (put, _) => Assert.Empty(put));
 

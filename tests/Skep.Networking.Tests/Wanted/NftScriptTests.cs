@@ -5,13 +5,12 @@ using Skep.Networking.Wanted;
 namespace Skep.Networking.Tests.Wanted;
 
 /// <summary>The real nft and kernel judge the scripts, in a network namespace that ends with the test.</summary>
-[Integration]
+[Needs(Need.Root, "nftables")]
 public sealed class NftScriptTests
 {
     [Fact]
     public async Task Incremental_scripts_lead_to_the_same_table_as_the_whole_script()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess && Command.Find("nft") is not null, "needs root and nft (Debian: nftables)");
         var history = new RandomHistory(seed: 1);
         history.Step();
         List<string> scripts = [NftScript.Whole(history.State.Objects)];

@@ -168,6 +168,7 @@ public sealed class WantedStateTests
     }
 
     [Fact]
+    [Slow]
     public void After_any_history_the_changes_add_up_to_the_state_computed_from_scratch()
     {
         // Which backend has which slot depends on the history.
@@ -176,7 +177,7 @@ public sealed class WantedStateTests
             .. objects.Select(o => o is Element e ? e with { Key = Regex.Replace(e.Key, @" \. \d+$", "") } : o)
                 .Select(o => $"{o}").Order(StringComparer.Ordinal),
         ];
-        for (int seed = 0; seed < 30; seed++)
+        foreach (int seed in Seeds.Take(30))
         {
             var history = new RandomHistory(seed);
             var kernel = new Dictionary<object, KernelObject>();

@@ -108,7 +108,7 @@ public sealed class Rewriting_the_authority
             .. Frame(0, 0, 1, [.. Enumerable.Repeat((byte)7, 300)]),
         ];
         byte[] whole = Rewrite(input);
-        Gen.Int[1, input.Length].Array[1, 40].Sample(sizes => Assert.Equal(whole, Rewrite(input, sizes)), iter: 300);
+        Gen.Int[1, input.Length].Array[1, 40].ForAll(sizes => Assert.Equal(whole, Rewrite(input, sizes)), iter: 300);
     }
 
     [Theory]
@@ -133,8 +133,9 @@ public sealed class Rewriting_the_authority
     }
 
     [Fact]
+    [Slow]
     public void Garbage_never_does_more_than_end_the_connection() =>
-        Gen.Byte.Array[0, 200].Sample(
+        Gen.Byte.Array[0, 200].ForAll(
             bytes =>
             {
                 try

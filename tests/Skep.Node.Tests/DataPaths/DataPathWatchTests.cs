@@ -4,7 +4,7 @@ namespace Skep.Node.Tests.DataPaths;
 
 public sealed class DataPathWatchTests : IDisposable
 {
-    private readonly LogLines _log = new();
+    private readonly KeptLog _log = new();
     private readonly List<DataPathState> _states = [];
     private readonly DataPathWatch _watch;
     private DataPathFacts? _facts = DataPathChoiceTests.Machine with { Flag = "eth0" };

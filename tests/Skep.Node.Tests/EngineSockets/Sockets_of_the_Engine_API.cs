@@ -23,7 +23,7 @@ public sealed class Sockets_of_the_Engine_API : IAsyncLifetime
 
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-api-").FullName;
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(60));
-    private readonly LogLines _log = new();
+    private readonly KeptLog _log = new();
     private readonly NodeOptions _options;
     private readonly StateDirectory _state;
     private readonly NodeKeyFile _keys;
@@ -102,14 +102,11 @@ public sealed class Sockets_of_the_Engine_API : IAsyncLifetime
         _keys.Rewrap(new KeyEncryptionKey(UnlockKey.Generate(), 7));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Canceled);
         Task running = new NodeHost(_options, _log, TimeProvider.System).RunAsync(stop.Token);
-        await _log.UntilLoggedAsync(8300, Canceled);
+        await _log.UntilLoggedAsync(8300);
         using var client = new SocketClient(_options.EngineApiSocket!);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
 
-        while (!(await client.GetAsync("/services")).Body.Contains("swarmctl cluster unlock", StringComparison.Ordinal))
-        {
-            await timer.WaitForNextTickAsync(Canceled);
-        }
+        await Poll.UntilAsync("the response says how to unlock", async () =>
+            (await client.GetAsync("/services")).Body.Contains("swarmctl cluster unlock", StringComparison.Ordinal));
 
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);

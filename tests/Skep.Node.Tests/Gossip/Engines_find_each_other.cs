@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using System.Threading.Channels;
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
@@ -23,7 +22,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
     private static readonly IPAddress Two = IPAddress.Parse("127.0.0.3");
 
     private readonly ClusterStore _store = new(TimeProvider.System);
-    private readonly Said _said = new();
+    private readonly KeptLog _log = new(LogLevel.Information);
     private readonly FakeTimeProvider _time = new();
     private readonly int _port;
     private readonly GossipRelay _relay;
@@ -33,7 +32,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
         using var free = new TcpListener(Manager, 0);
         free.Start();
         _port = ((IPEndPoint)free.LocalEndpoint).Port;
-        _relay = new GossipRelay(_store, new IPEndPoint(Manager, _port), _time, _said)
+        _relay = new GossipRelay(_store, new IPEndPoint(Manager, _port), _time, _log.For<GossipRelay>())
         {
             OwnAddresses = () => new HashSet<IPAddress> { Manager },
         };
@@ -46,7 +45,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
         await HaveAsync(Engine("one", One), Engine("two", Two));
         using Socket ownEar = Listen(One);
         using Socket otherEar = Listen(Two);
-        await _said.NextAsync("Relaying gossip between");
+        await AssertLoggedAsync("Relaying gossip between");
 
         for (int i = 0; i < 5; i++)
         {
@@ -68,7 +67,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
         await HaveAsync(Engine("one", One), Skep("skep", Two));
         using Socket ownEar = Listen(One);
         using Socket otherEar = Listen(Two);
-        await _said.NextAsync("Relaying gossip between");
+        await AssertLoggedAsync("Relaying gossip between");
 
         using Socket stranger = await CallAsync(Two);
         Assert.Equal("", await ReadAsync(stranger));
@@ -81,10 +80,10 @@ public sealed class Engines_find_each_other : IAsyncDisposable
     public async Task The_port_is_the_engines_that_is_on_the_same_machine()
     {
         await HaveAsync(Engine("one", One));
-        await _said.NextAsync("Relaying gossip between");
+        await AssertLoggedAsync("Relaying gossip between");
 
         await HaveAsync(Engine("here", Manager));
-        await _said.NextAsync("Stopped relaying");
+        await AssertLoggedAsync("Stopped relaying");
 
         Listen(Manager).Dispose();
         await _store.UpdateAsync(tx =>
@@ -94,7 +93,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
             gone.Meta = tx.Get<Docker.Swarmkit.V1.Node>("here")!.Meta;
             tx.Update(gone);
         });
-        await _said.NextAsync("Relaying gossip between");
+        await AssertLoggedAsync("Relaying gossip between");
     }
 
     [Fact]
@@ -103,15 +102,15 @@ public sealed class Engines_find_each_other : IAsyncDisposable
         using (Socket taken = Listen(Manager))
         {
             await HaveAsync(Engine("one", One));
-            await _said.NextAsync("failed to listen");
+            await AssertLoggedAsync("failed to listen");
             await HaveAsync(Engine("two", Two));
         }
-        while (!_said.Any)
+        while (!_log.HasNext)
         {
             _time.Advance(TimeSpan.FromSeconds(30));
             await Task.Yield();
         }
-        await _said.NextAsync("Relaying gossip between");
+        await AssertLoggedAsync("Relaying gossip between");
     }
 
     [Fact]
@@ -119,7 +118,7 @@ public sealed class Engines_find_each_other : IAsyncDisposable
     {
         await HaveAsync(Skep("skep", One));
         Listen(Manager).Dispose();
-        Assert.False(_said.Any);
+        Assert.False(_log.HasNext);
     }
 
     public async ValueTask DisposeAsync()
@@ -178,22 +177,6 @@ public sealed class Engines_find_each_other : IAsyncDisposable
         return socket;
     }
 
-    private sealed class Said : ILogger<GossipRelay>
-    {
-        private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
-
-        public bool Any => _lines.Reader.TryPeek(out _);
-
-        public async Task NextAsync(string part) =>
-            Assert.Contains(part, await _lines.Reader.ReadAsync().AsTask().WaitAsync(Timeout), StringComparison.Ordinal);
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            _lines.Writer.TryWrite(formatter(state, exception));
-    }
+    private async Task AssertLoggedAsync(string part) =>
+        Assert.Contains(part, (await _log.NextAsync()).Message, StringComparison.Ordinal);
 }

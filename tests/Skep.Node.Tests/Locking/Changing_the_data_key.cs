@@ -88,7 +88,7 @@ public sealed class Changing_the_data_key : IDisposable
         (byte[] next, TaskCompletionSource done) = await NextAsync();
         done.SetException(new IOException("the disk is full"));
         Task<(byte[] Key, TaskCompletionSource Done)> again = NextAsync();
-        await UntilAsync(() =>
+        await Poll.UntilAsync(() =>
         {
             _clock.Advance(TimeSpan.FromSeconds(10));
             return again.IsCompleted;
@@ -123,19 +123,9 @@ public sealed class Changing_the_data_key : IDisposable
 
     private async Task StoppedAfterAsync(Func<DataKeys, bool> done)
     {
-        await UntilAsync(() => done(OnDisk()));
+        await Poll.UntilAsync(() => done(OnDisk()));
         await _stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _running.WaitAsync(Timeout));
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        for (int i = 0; !condition(); i++)
-        {
-            Assert.True(i < 6_000, "the change of the data key did not come to its end");
-            await pause.WaitForNextTickAsync();
-        }
     }
 
     private DataKeys OnDisk() => new NodeKeyFile(_state, _clock, _key).Read().DataKeys;

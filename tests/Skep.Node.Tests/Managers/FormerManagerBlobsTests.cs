@@ -10,7 +10,7 @@ public sealed class FormerManagerBlobsTests : IDisposable
     private static readonly string Redundant = new('b', 64);
 
     private readonly string _root = Directory.CreateTempSubdirectory("skep-images-").FullName;
-    private readonly LogLines _log = new();
+    private readonly KeptLog _log = new();
 
     private string Images => Path.Combine(_root, "images");
 

@@ -116,6 +116,7 @@ public sealed class Metrics_of_usage : IAsyncLifetime
     }
 
     [Fact]
+    [Slow]
     public async Task Have_room_for_5000_nodes_however_many_came_and_went()
     {
         for (int round = 0; round < 3; round++)

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Docker.Swarmkit.V1;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Agent.Executors;
 using Skep.Linux;
@@ -16,7 +15,7 @@ namespace Skep.Node.Tests.Relay;
 public sealed class Connections_of_containers : IDisposable
 {
     private readonly FakeTimeProvider _time = new();
-    private readonly Lines _log = new();
+    private readonly KeptLog _log = new();
     private readonly Meter _meter = new("test");
     private readonly Socket _listening = ListeningSocket.Open(new(IPAddress.Loopback, 0));
     private readonly Channel<(Destination To, Socket Socket)> _servers = Channel.CreateUnbounded<(Destination, Socket)>();
@@ -71,7 +70,7 @@ public sealed class Connections_of_containers : IDisposable
         await served;
         Assert.Equal((service, broker), (to.Service.Name, to.Broker));
         Assert.Equal([$"{service} relayed 1"], Metrics());
-        Assert.Empty(_log);
+        Assert.Empty(_log.Lines);
     }
 
     [Theory]
@@ -88,7 +87,7 @@ public sealed class Connections_of_containers : IDisposable
         await AssertClosedAsync(port);
 
         Assert.False(_servers.Reader.TryPeek(out _));
-        Assert.Contains(reason, Assert.Single(_log), StringComparison.Ordinal);
+        Assert.Contains(reason, Assert.Single(_log.Lines), StringComparison.Ordinal);
         Assert.Equal([$"{service} denied 2"], Metrics());
     }
 
@@ -113,7 +112,7 @@ public sealed class Connections_of_containers : IDisposable
         (_, Socket secondServer) = await _servers.Reader.ReadAsync(Canceled);
 
         await AssertClosedAsync(9092, third);
-        Assert.EndsWith("it has 2 connections, the limit for one task", Assert.Single(_log), StringComparison.Ordinal);
+        Assert.EndsWith("it has 2 connections, the limit for one task", Assert.Single(_log.Lines), StringComparison.Ordinal);
 
         server.Dispose();
         await first.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -136,7 +135,8 @@ public sealed class Connections_of_containers : IDisposable
 
         await AssertClosedAsync(2181);
 
-        Assert.Contains("it has 20 connections to coordination, the limit for one task", Assert.Single(_log), StringComparison.Ordinal);
+        Assert.Contains(
+            "it has 20 connections to coordination, the limit for one task", Assert.Single(_log.Lines), StringComparison.Ordinal);
         open.ForEach(static s => s.Dispose());
     }
 
@@ -154,7 +154,7 @@ public sealed class Connections_of_containers : IDisposable
                 "The connection from 127.0.0.2 to streams.skep.internal is closed: cannot get its task from the engine: the socket does "
                 + "not exist",
             ],
-            _log);
+            _log.Lines);
         Assert.Equal(["streams failed 2"], Metrics());
     }
 
@@ -168,7 +168,8 @@ public sealed class Connections_of_containers : IDisposable
 
         await served;
         Assert.Empty(await ReadToEndAsync(client));
-        Assert.EndsWith("cannot get its task from the engine: no response within 20 s", Assert.Single(_log), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "cannot get its task from the engine: no response within 20 s", Assert.Single(_log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -178,11 +179,11 @@ public sealed class Connections_of_containers : IDisposable
             i => _reports.Closed(IPAddress.Parse($"10.0.0.{i}"), BuiltInService.Streams, RelayResult.Denied, "no label"));
 
         Flood();
-        Assert.Equal(RelayReports.MaxLines, _log.Count);
+        Assert.Equal(RelayReports.MaxLines, _log.Lines.Count);
         _time.Advance(TimeSpan.FromMinutes(1));
         Flood();
 
-        Assert.Equal(2 * RelayReports.MaxLines, _log.Count);
+        Assert.Equal(2 * RelayReports.MaxLines, _log.Lines.Count);
         Assert.Equal(["streams denied 400"], Metrics());
     }
 
@@ -247,17 +248,5 @@ public sealed class Connections_of_containers : IDisposable
         listener.Start();
         listener.RecordObservableInstruments();
         return series;
-    }
-
-    private sealed class Lines : List<string>, ILogger
-    {
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Add(formatter(state, exception));
     }
 }

@@ -25,12 +25,11 @@ namespace Skep.Node.Tests.Relay;
 public sealed class Servers_behind_a_relay : IAsyncLifetime
 {
     private static readonly Destination Streams = new(BuiltInService.Streams), Coordination = new(BuiltInService.Coordination);
-    private static int _lastPort = Random.Shared.Next(12_000, 14_000);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-relay-").FullName;
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(60));
     private readonly NodeServiceHost _services = new();
-    private readonly LogLines _log = new();
+    private readonly KeptLog _log = new();
     private readonly List<string> _managers = [];
     private readonly StateDirectory _state;
     private readonly NodeKeyFile _keys;
@@ -186,22 +185,7 @@ public sealed class Servers_behind_a_relay : IAsyncLifetime
         Assert.Equal("broker 4: it does not support skep.uses; upgrade node n4 to Skep 0.3 or later", await RefusalAsync(Streams));
     }
 
-    // Below the ephemeral range, so that no outgoing connection takes the port before its listener does.
-    private static string FreeAddress()
-    {
-        while (true)
-        {
-            try
-            {
-                using Socket socket = ListeningSocket.Open(new(IPAddress.Loopback, Interlocked.Increment(ref _lastPort)));
-                return socket.LocalEndPoint!.ToString()!;
-            }
-            catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
-            {
-                // Try the next one.
-            }
-        }
-    }
+    private static string FreeAddress() => $"127.0.0.1:{Ports.Free()}";
 
     // A stand-in for a manager that supports one protocol.
     private TcpServer Serve(SslApplicationProtocol protocol, Func<Stream, Task> serve) => new(
@@ -259,7 +243,7 @@ public sealed class Servers_behind_a_relay : IAsyncLifetime
     private async Task<Stream> ConnectBrokerAsync()
     {
         const int BrokerIsRunning = 7401;
-        await _log.UntilLoggedAsync(BrokerIsRunning, Canceled);
+        await _log.UntilLoggedAsync(BrokerIsRunning);
         return await _servers.ConnectAsync(Streams, "t1", Canceled);
     }
 

@@ -8,7 +8,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Skep.Agent.Channels;
 using Skep.Manager.Sites.Routers;
 using Skep.Node.Services.Router;
@@ -37,7 +36,7 @@ public sealed class RouterSessionTests : IAsyncLifetime
 
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-router-").FullName;
     private readonly CancellationTokenSource _ending = new(TimeSpan.FromMinutes(1));
-    private readonly LogLines _log = new();
+    private readonly KeptLog _log = new();
     private readonly Meter _meter = new("test");
     private readonly Leader _leader = new();
     private readonly AgentSessions _sessions = new();
@@ -54,10 +53,10 @@ public sealed class RouterSessionTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(static k => k.Listen(IPAddress.Loopback, 0, static l => l.Protocols = HttpProtocols.Http2));
-        builder.Services.AddSingleton(_leader).AddGrpc();
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore()
+            .ConfigureKestrel(static k => k.Listen(IPAddress.Loopback, 0, static l => l.Protocols = HttpProtocols.Http2));
+        builder.Services.AddRoutingCore().AddSingleton(_leader).AddGrpc();
         _app = builder.Build();
         _app.MapGrpcService<Leader>();
         await _app.StartAsync(Ct);
@@ -137,7 +136,7 @@ public sealed class RouterSessionTests : IAsyncLifetime
         var worker = new Docker.Swarmkit.V1.Node { Id = "w1", Role = NodeRole.Worker, Description = new() { Hostname = "edge" } };
         (await _leader.NextAsync(Ct)).Updates.Writer.Complete(RouterPermission.Check(worker, new()));
 
-        await _log.UntilLoggedAsync(DeniedEvent, Ct);
+        await _log.UntilLoggedAsync(DeniedEvent);
         Assert.EndsWith("swarmctl node update edge --allow-router", Assert.Single(_log.Of(DeniedEvent)), StringComparison.Ordinal);
         Assert.Equal((0, HttpStatusCode.NotFound), (_certificates.Count, await GetAsync("/")));
 
@@ -165,7 +164,7 @@ public sealed class RouterSessionTests : IAsyncLifetime
     {
         (await _leader.NextAsync(Ct)).Updates.Writer.Complete(new RpcException(new(code, detail)));
 
-        await _log.UntilLoggedAsync(FailedEvent, Ct);
+        await _log.UntilLoggedAsync(FailedEvent);
 
         Assert.Contains(advice, Assert.Single(_log.Of(FailedEvent)), StringComparison.Ordinal);
         Assert.Equal((1, HttpStatusCode.Found), (_certificates.Count, await GetAsync("/")));

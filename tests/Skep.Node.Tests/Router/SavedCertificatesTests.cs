@@ -12,7 +12,7 @@ public sealed class SavedCertificatesTests : IDisposable
     private static readonly SiteCertificate A = new() { Host = "a", Key = "key of a" }, B = new() { Host = "b", Key = "key of b" };
 
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-router-").FullName;
-    private readonly LogLines _log = new();
+    private readonly KeptLog _log = new();
     private byte[]? _unlockKey;
 
     private string FilePath => Path.Combine(_directory, "certificates");

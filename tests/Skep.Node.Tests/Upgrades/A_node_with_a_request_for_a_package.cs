@@ -1,5 +1,3 @@
-using System.Threading.Channels;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Api;
 using Skep.Node.Packages;
@@ -15,7 +13,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
     private static readonly string First = new string('a', 64) + "@1000", Second = new string('b', 64) + "@2000";
 
     private readonly string _root = System.IO.Directory.CreateTempSubdirectory("skep-upgrade-").FullName;
-    private readonly Events _log = new();
+    private readonly KeptLog _log = new();
 
     public A_node_with_a_request_for_a_package() => Install(Binaries, "0.2.0");
 
@@ -38,7 +36,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
 
         await using NodeUpgrade node = Start(First);
 
-        Assert.Equal(Keeps, await _log.NextAsync());
+        Assert.Equal(Keeps, (await _log.NextAsync()).EventId);
         Assert.Equal("", node.Labels[PackageLabels.Installed]);
         Assert.DoesNotContain(PackageLabels.Failed, node.Labels.Keys);
     }
@@ -49,7 +47,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
         Directory.Succeed(First, new NodeBinaries(Binaries).Mark);
         Install(Binaries, "0.3.0");
         await using NodeUpgrade node = Start(First);
-        Assert.Equal(Keeps, await _log.NextAsync());
+        Assert.Equal(Keeps, (await _log.NextAsync()).EventId);
 
         node.Want(PackageLabels.Request(PackageLabels.DigestOf(First), 3000));
 
@@ -74,7 +72,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
 
         await using (Start(First))
         {
-            Assert.Equal(Failed, await _log.NextAsync());
+            Assert.Equal(Failed, (await _log.NextAsync()).EventId);
         }
 
         Assert.Equal(new NodeBinaries(Binaries).Mark, Directory.Served);
@@ -89,7 +87,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
 
         await using NodeUpgrade node = Start(First);
 
-        Assert.Equal(Failed, await _log.NextAsync());
+        Assert.Equal(Failed, (await _log.NextAsync()).EventId);
     }
 
     [Theory]
@@ -106,7 +104,7 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
 
         await using (Start(First))
         {
-            Assert.Equal(Failed, await _log.NextAsync());
+            Assert.Equal(Failed, (await _log.NextAsync()).EventId);
         }
 
         Assert.Equal(left, await File.ReadAllTextAsync(Path.Combine(Binaries, "swarmctl"), TestContext.Current.CancellationToken));
@@ -133,8 +131,8 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
     // The attempt fails, since there is no manager to fetch the package from.
     private async Task TriesToInstallAsync()
     {
-        Assert.Equal(Installs, await _log.NextAsync());
-        Assert.Equal(Failed, await _log.NextAsync());
+        Assert.Equal(Installs, (await _log.NextAsync()).EventId);
+        Assert.Equal(Failed, (await _log.NextAsync()).EventId);
     }
 
     private NodeUpgrade Start(string label)
@@ -145,25 +143,9 @@ public sealed class A_node_with_a_request_for_a_package : IDisposable
             new PackageStore(Path.Combine(_root, "packages"), Binaries),
             static () => throw new InvalidOperationException("there is no manager"),
             new FakeTimeProvider(),
-            _log);
+            _log.For<NodeUpgrade>());
         node.Start(Task.CompletedTask);
         node.Want(label);
         return node;
-    }
-
-    private sealed class Events : ILogger<NodeUpgrade>
-    {
-        private readonly Channel<int> _ids = Channel.CreateUnbounded<int>();
-
-        public Task<int> NextAsync() => _ids.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1));
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            _ids.Writer.TryWrite(eventId.Id);
     }
 }

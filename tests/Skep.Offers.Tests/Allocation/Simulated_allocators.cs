@@ -8,7 +8,7 @@ using Skep.Specs;
 namespace Skep.Offers.Tests.Allocation;
 
 /// <summary>The allocator alone, with random roles, weights, agents and holdings. A failure names the seed that replays it.</summary>
-[Integration]
+[Slow]
 public sealed class Simulated_allocators
 {
     private const long Cpu = 1_000_000_000;
@@ -17,7 +17,7 @@ public sealed class Simulated_allocators
     private static readonly string[] Roles = ["*", "a", "b", "a/x", "a/y", "b/x/deep"];
 
     [Fact]
-    public void Serve_the_poorest_role_first_and_its_poorest_framework() => Gen.Int.Sample(seed =>
+    public void Serve_the_poorest_role_first_and_its_poorest_framework() => Gen.Int.ForAll(seed =>
     {
         var world = new World(seed, holdsTasks: true);
         var held = world.Clients.ToDictionary(c => c, c => c.Used);
@@ -40,7 +40,7 @@ public sealed class Simulated_allocators
     });
 
     [Fact]
-    public void Starve_no_rich_framework_however_many_poor_ones_decline() => Gen.Int.Sample(seed =>
+    public void Starve_no_rich_framework_however_many_poor_ones_decline() => Gen.Int.ForAll(seed =>
     {
         var world = new World(seed, holdsTasks: false);
         Client hungry = world.Clients[^1];
@@ -63,7 +63,7 @@ public sealed class Simulated_allocators
     });
 
     [Fact]
-    public void Divide_a_cluster_by_the_weights() => Gen.Select(Gen.Int, Gen.Int[1, 4]).Sample((seed, weight) =>
+    public void Divide_a_cluster_by_the_weights() => Gen.Select(Gen.Int, Gen.Int[1, 4]).ForAll((seed, weight) =>
     {
         (Allocator allocator, RoleLedger ledger) = (new("m", new(seed)), new());
         ledger.Set("a", new() { Name = "a", Weight = weight });

@@ -17,13 +17,13 @@ namespace Skep.Offers.Tests.Allocation;
 /// Services, frameworks, nodes and leaders act in a random order, while the scheduler lags behind the store. A failure names the seed that
 /// replays it.
 /// </summary>
-[Integration]
+[Slow]
 public sealed class Simulated_clusters
 {
     [Fact]
     public void Never_overfill_a_node_or_a_role_or_offer_a_thing_twice_and_tell_the_end_of_every_task() =>
-        Gen.Int.Sample(
-            seed => new World(seed).Live(steps: 400), iter: Environment.GetEnvironmentVariable("SKEP_SOAK") is null ? 150 : 5_000);
+        Gen.Int.ForAll(
+            seed => new World(seed).Live(steps: 400), iter: Seeds.For(150, 150, 5_000));
 
     private sealed class World
     {

@@ -6,7 +6,7 @@ using Skep.Offers.Launching;
 
 namespace Skep.Offers.Tests.Frameworks;
 
-[Integration]
+[Needs("unzip")]
 public sealed class Fetched_files : IDisposable
 {
     private const int Limit = 64 * 1024;

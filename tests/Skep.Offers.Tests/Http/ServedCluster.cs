@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
 using Grpc.Core;
@@ -31,7 +30,7 @@ public abstract class ServedCluster(bool asksForLogins) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         await Store.UpdateAsync(tx => tx.Create(A.Node("n1")));
-        (SharedFleet fleet, TimeProvider time, int port) = (new SharedFleet(), TimeProvider.System, FreePort());
+        (SharedFleet fleet, TimeProvider time, int port) = (new SharedFleet(), TimeProvider.System, Ports.Free());
         var options = new OffersOptions
         {
             ClusterId = "c",
@@ -131,13 +130,6 @@ public abstract class ServedCluster(bool asksForLogins) : IAsyncLifetime
                 },
             },
         });
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
 
     protected sealed record Subscription(HttpResponseMessage Answer, IAsyncEnumerator<byte[]> Records)
     {

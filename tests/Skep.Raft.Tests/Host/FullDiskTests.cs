@@ -2,14 +2,14 @@ using System.Diagnostics;
 
 namespace Skep.Raft.Tests.Host;
 
-[Integration]
+[Needs(Need.Root)]
 public sealed class FullDiskTests
 {
     [Fact]
     public async Task On_a_full_file_system_proposals_are_refused_until_there_is_space()
     {
         using var directory = new TemporaryDirectory();
-        Assert.SkipUnless(Run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", directory.Path), "mounting a tmpfs needs root");
+        Assert.True(Run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", directory.Path), "could not mount a tmpfs");
         try
         {
             string filler = Path.Combine(directory.Path, "filler");

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Skep.Raft.Tests.Host;
 
-[Integration]
+[Slow]
 public sealed class KillTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

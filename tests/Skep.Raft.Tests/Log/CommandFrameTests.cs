@@ -33,7 +33,7 @@ public sealed class CommandFrameTests
 
     [Fact]
     public void Whatever_a_batch_holds_reads_back_from_whatever_entry_on() =>
-        Gen.Select(Batches, Gen.Int[0, 40_000]).Sample((batch, readSizeBytes) =>
+        Gen.Select(Batches, Gen.Int[0, 40_000]).ForAll((batch, readSizeBytes) =>
         {
             var disk = new SectorDisk();
             using (LogEngine log = Journal.Open(disk, segmentSizeBytes: 1 << 20))

@@ -21,7 +21,7 @@ public sealed class FrameTests
 
     [Fact]
     public void Any_record_reads_back_as_it_was_written() =>
-        Gen.Select(Records, Gen.UInt[0, 1 << 20], Gen.ULong).Sample((record, place, counter) =>
+        Gen.Select(Records, Gen.UInt[0, 1 << 20], Gen.ULong).ForAll((record, place, counter) =>
         {
             using var cipher = new FrameCipher(TestKeys.DataKey, Header);
             long offset = (long)place * LogFormat.AlignmentBytes;

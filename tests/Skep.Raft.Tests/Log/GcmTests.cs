@@ -10,7 +10,7 @@ public sealed class GcmTests
         Gen.Select(Gen.Byte.Array[32], Gen.Byte.Array[12], Gen.Byte.Array[0, 3000], Gen.Byte.Array[1, 80]);
 
     [Fact]
-    public void What_it_encrypts_is_what_dotnet_encrypts() => Pieces.Sample(static p =>
+    public void What_it_encrypts_is_what_dotnet_encrypts() => Pieces.ForAll(static p =>
     {
         using var theirs = new AesGcm(p.Key, 16);
         using var ours = new Gcm(p.Key);
@@ -25,7 +25,7 @@ public sealed class GcmTests
     });
 
     [Fact]
-    public void What_was_changed_is_refused_and_the_next_piece_is_not() => Pieces.Sample(static p =>
+    public void What_was_changed_is_refused_and_the_next_piece_is_not() => Pieces.ForAll(static p =>
     {
         using var ours = new Gcm(p.Key);
         byte[] text = [.. p.Text], tag = new byte[16], back = new byte[text.Length];

@@ -4,20 +4,19 @@ using Skep.Simulation;
 
 namespace Skep.Raft.Tests.Log;
 
-[Integration]
+[Slow]
 public sealed class LogStormTests
 {
-    private static readonly bool Soak = Environment.GetEnvironmentVariable("SKEP_SOAK") is { Length: > 0 };
+    private static readonly int Storms = Seeds.For(120, 120, 3_000);
 
     [Fact]
     public void A_crash_at_any_write_loses_nothing_acknowledged_and_reuses_no_nonce() =>
-        Gen.Int[0, int.MaxValue].Sample(
-            seed => new LogStorm(seed, SectorDisk.FaultKinds.None).Run(60), iter: Soak ? 3_000 : 120, threads: 2);
+        Gen.Int[0, int.MaxValue].ForAll(
+            seed => new LogStorm(seed, SectorDisk.FaultKinds.None).Run(60), iter: Storms);
 
     [Fact]
     public void Full_disks_and_failed_syncs_in_between_lose_nothing_either() =>
-        Gen.Int[0, int.MaxValue].Sample(
+        Gen.Int[0, int.MaxValue].ForAll(
             seed => new LogStorm(seed, SectorDisk.FaultKinds.Full | SectorDisk.FaultKinds.FailedSync).Run(60),
-            iter: Soak ? 3_000 : 120,
-            threads: 2);
+            iter: Storms);
 }

@@ -9,7 +9,7 @@ public sealed class PlaceQueueTests
 
     [Fact]
     public void It_matches_a_list_that_is_trimmed_at_both_ends() =>
-        Gen.Select(Gen.Int[0, 2], Gen.Int[0, 10_000]).Array[1, 12].Sample(static steps =>
+        Gen.Select(Gen.Int[0, 2], Gen.Int[0, 10_000]).Array[1, 12].ForAll(static steps =>
         {
             var queue = new PlaceQueue();
             var list = new List<Place>();

@@ -12,7 +12,7 @@ public sealed class PosixFileTests
 
     [Fact]
     public void What_is_appended_stands_behind_what_stood_there_and_before_zeros() =>
-        Gen.Select(Gen.Int[1, 9_000], Gen.Bool).Array[1, 40].Sample(
+        Gen.Select(Gen.Int[1, 9_000], Gen.Bool).Array[1, 40].ForAll(
             static appends =>
             {
                 using var directory = new TemporaryDirectory();

@@ -40,7 +40,7 @@ public sealed class MessageCodecTests
         };
 
     [Fact]
-    public void Every_message_comes_back_as_it_was() => Messages.Sample(static m =>
+    public void Every_message_comes_back_as_it_was() => Messages.ForAll(static m =>
     {
         Message read = MessageCodec.Read(Group, Encode(m));
         Assert.Equal(Text(m), Text(read));
@@ -48,11 +48,11 @@ public sealed class MessageCodecTests
 
     [Fact]
     public void The_size_is_known_before_it_is_written() =>
-        Messages.Sample(static m => Assert.Equal(Encode(m).Length, MessageCodec.SizeOf(m)));
+        Messages.ForAll(static m => Assert.Equal(Encode(m).Length, MessageCodec.SizeOf(m)));
 
     [Fact]
     public void What_is_truncated_or_changed_is_rejected_or_is_another_message() =>
-        Gen.Select(Messages, Gen.Int[0, 10_000], Gen.Byte, Gen.Bool).Sample(static (m, at, with, cut) =>
+        Gen.Select(Messages, Gen.Int[0, 10_000], Gen.Byte, Gen.Bool).ForAll(static (m, at, with, cut) =>
         {
             byte[] bytes = Encode(m);
             at %= bytes.Length;

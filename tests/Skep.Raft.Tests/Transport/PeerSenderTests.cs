@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Raft.Consensus;
@@ -48,28 +47,27 @@ public sealed class PeerSenderTests
     [Fact]
     public async Task Who_is_found_at_another_address_is_said_to_be_reached_again_though_another_sender_missed_him()
     {
-        var said = new Said();
+        var log = new KeptLog();
         await using var sender = new PeerSender(
-            2, static () => [], static _ => Task.FromResult<(Stream, string)>((new Silent(), "two")), _clock, said, isMissed: true);
+            2, static () => [], static _ => Task.FromResult<(Stream, string)>((new Silent(), "two")), _clock, log, isMissed: true);
         using var timeout = new CancellationTokenSource(Timeout);
-        while (said.Line is null)
+        while (!log.HasNext)
         {
             timeout.Token.ThrowIfCancellationRequested();
             _clock.Advance(TimeSpan.FromSeconds(1));
             await Task.Yield();
         }
 
-        Assert.Equal("raft member 2 at two is reachable again", said.Line);
+        Assert.Equal("raft member 2 at two is reachable again", (await log.NextAsync()).Message);
         Assert.False(sender.IsMissed);
     }
 
     [Fact]
     public async Task Where_a_stream_ended_is_said()
     {
-        var said = new Said();
-        await using var sender = new PeerSender(2, static () => [], static _ => Task.FromResult((Stream.Null, "two")), _clock, said);
-        Assert.True(SpinWait.SpinUntil(() => said.Line is not null, Timeout));
-        Assert.Equal("raft member 2 cannot be reached: two: the peer ended the stream", said.Line);
+        var log = new KeptLog();
+        await using var sender = new PeerSender(2, static () => [], static _ => Task.FromResult((Stream.Null, "two")), _clock, log);
+        Assert.Equal("raft member 2 cannot be reached: two: the peer ended the stream", (await log.NextAsync()).Message);
     }
 
     [Fact]
@@ -118,20 +116,6 @@ public sealed class PeerSenderTests
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
             new(new TaskCompletionSource<int>().Task.WaitAsync(cancellationToken));
-    }
-
-    private sealed class Said : ILogger
-    {
-        public volatile string? Line;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Line = formatter(state, exception);
     }
 
     private sealed class Clock : FakeTimeProvider

@@ -17,17 +17,17 @@ internal sealed class TestClock : FakeTimeProvider
         return timer;
     }
 
-    public Task UntilTimersAsync(TimeSpan dueTime, int count = 1) => UntilAsync(() => _timers.Count(due => due == dueTime) >= count);
+    public Task UntilTimersAsync(TimeSpan dueTime, int count = 1) => Poll.UntilAsync(() => _timers.Count(due => due == dueTime) >= count);
 }
 
 /// <summary>A router's log and metrics.</summary>
-internal sealed class Observations : ILoggerFactory, ILogger
+internal sealed class Observations : IDisposable
 {
-    private readonly ConcurrentQueue<string> _lines = [];
+    public KeptLog Log { get; } = new(LogLevel.Information);
 
     public Meter Meter { get; } = new("test");
 
-    public IReadOnlyCollection<string> Lines => _lines;
+    public IReadOnlyCollection<string> Lines => Log.FullLines;
 
     /// <summary>The series of an observable instrument, by their tags' values.</summary>
     public Dictionary<string, long> Series(string name)
@@ -60,18 +60,6 @@ internal sealed class Observations : ILoggerFactory, ILogger
 
         static string Join(ReadOnlySpan<KeyValuePair<string, object?>> tags) => string.Join(' ', tags.ToArray().Select(t => t.Value));
     }
-
-    public void Log<TState>(LogLevel level, EventId id, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        _lines.Enqueue($"{level}: {formatter(state, exception)}{exception}");
-
-    public bool IsEnabled(LogLevel level) => level >= LogLevel.Information;
-
-    public IDisposable? BeginScope<TState>(TState state)
-        where TState : notnull => null;
-
-    public ILogger CreateLogger(string categoryName) => this;
-
-    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
     public void Dispose() => Meter.Dispose();
 }

@@ -22,7 +22,7 @@ internal sealed class RouterFixture : IAsyncDisposable
             Meter = Observed.Meter,
             Limits = limits with { StopTimeout = TimeSpan.Zero },
         },
-        Observed);
+        Observed.Log);
 
     public TestClock Clock { get; } = new();
 

@@ -41,14 +41,4 @@ internal static class Specs
         Chain = string.Join('\n', chain.Select(static certificate => certificate.ExportCertificatePem())),
         Key = chain[0].GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem(),
     };
-
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        using var timeout = new CancellationTokenSource(TestTimeout);
-        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(2));
-        while (!condition())
-        {
-            await poll.WaitForNextTickAsync(timeout.Token);
-        }
-    }
 }

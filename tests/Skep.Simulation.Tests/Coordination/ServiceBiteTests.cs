@@ -23,7 +23,7 @@ public sealed class ServiceBiteTests(ITestOutputHelper output)
     {
         var options = new ServiceOptions { Mistake = Enum.Parse<Mistake>(name) };
         SimulationFailure? failure = Search.For(
-            seed, ServiceSeedTests.Seeds, tried => ServiceSimulation.Run(tried, options), output);
+            seed, ServiceSeedTests.Count, tried => ServiceSimulation.Run(tried, options), output);
         Assert.Contains(failure?.Invariant, promises);
     }
 }

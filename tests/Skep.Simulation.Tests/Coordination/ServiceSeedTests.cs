@@ -4,15 +4,15 @@ namespace Skep.Simulation.Tests;
 
 public sealed class ServiceSeedTests(ITestOutputHelper output)
 {
-    /// <summary>A count, not a time: every machine runs the same. bench/Skep.Bench.Simulate --coordination continues from there.</summary>
-    internal static readonly int Seeds = Environment.GetEnvironmentVariable("SKEP_SOAK") is { Length: > 0 } ? 10_000 : 250;
+    /// <summary>A count, not a time: every machine runs the same. Skep.Bench simulate --coordination continues from there.</summary>
+    internal static readonly int Count = Seeds.For(250, 250, 10_000);
 
     [Fact]
     public void No_seed_breaks_a_promise_of_the_service()
     {
         var failures = new ConcurrentBag<string>();
         long answers = 0, events = 0, expired = 0, reconnects = 0, changes = 0, readOnly = 0, passed = 0;
-        Parallel.For(0, Seeds, new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed =>
+        Parallel.For(Seeds.First, Seeds.First + Count, new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed =>
         {
             try
             {
@@ -31,14 +31,14 @@ public sealed class ServiceSeedTests(ITestOutputHelper output)
             }
         });
         output.WriteLine(
-            $"{Seeds} seeds, {answers} answers, {events} events, {expired} sessions expired, {reconnects} reconnects, {changes} changes "
+            $"{Count} seeds, {answers} answers, {events} events, {expired} sessions expired, {reconnects} reconnects, {changes} changes "
             + $"of members, {readOnly} read-only sessions, {passed} containers and nodes with a time to live removed");
         Assert.Empty(failures.Order());
         Assert.True(
-            answers > 200L * Seeds && events > 10L * Seeds && expired > Seeds
-                && reconnects > Seeds && changes > Seeds && readOnly > Seeds / 10 && passed > Seeds,
+            answers > 200L * Count && events > 10L * Count && expired > Count
+                && reconnects > Count && changes > Count && readOnly > Count / 10 && passed > Count,
             $"{answers} answers, {events} events, {expired} expired sessions, {reconnects} reconnects, {changes} changes of members, "
-            + $"{readOnly} read-only sessions and {passed} removed containers in {Seeds} seeds: the storms leave too little to check");
+            + $"{readOnly} read-only sessions and {passed} removed containers in {Count} seeds: the storms leave too little to check");
     }
 
     [Theory]

@@ -83,6 +83,7 @@ public sealed class Edits_of_a_spec
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Slow]
     public void The_line_of_an_update_has_the_result_that_the_response_states(int seed)
     {
         var random = new Random(seed);

@@ -4,14 +4,14 @@ using Skep.Store.Durability;
 
 namespace Skep.Store.Tests.Durability;
 
-[Integration]
+[Needs(Need.Root)]
 public sealed class FullDiskTests
 {
     [Fact]
     public async Task A_full_disk_refuses_writes_and_takes_them_again_when_there_is_room()
     {
         using var directory = new TemporaryDirectory();
-        Assert.SkipUnless(Run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", directory.Path), "mounting a tmpfs needs root");
+        Assert.True(Run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", directory.Path), "could not mount a tmpfs");
         try
         {
             var options = new LogOptions(directory.Path)

@@ -5,7 +5,7 @@ using Skep.Store.Durability;
 
 namespace Skep.Store.Tests.Durability;
 
-[Integration]
+[Slow]
 public sealed class KillTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

@@ -11,7 +11,7 @@ public sealed class Indexes_agree_with_the_objects
 
     // Each inner array is a transaction; after each of them, and inside of it, every index must say what a scan says.
     [Fact]
-    public void After_any_transactions() => Change.Array[1, 8].Array[1, 12].Sample(
+    public void After_any_transactions() => Change.Array[1, 8].Array[1, 12].ForAll(
         transactions =>
         {
             using var store = new ClusterStore(TimeProvider.System);

@@ -33,7 +33,7 @@ public sealed class Frames_of_a_connection
     [Fact]
     public async Task Are_reassembled_however_they_are_split()
     {
-        for (int seed = 0; seed < 20; seed++)
+        foreach (int seed in Seeds.Take(20))
         {
             var random = new Random(seed);
             string[] sent = [.. Enumerable.Range(0, 40).Select(i => new string((char)('a' + (i % 26)), Length(random)))];

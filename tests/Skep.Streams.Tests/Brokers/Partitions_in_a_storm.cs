@@ -3,7 +3,7 @@ using Skep.Streams.Replication;
 namespace Skep.Streams.Tests.Brokers;
 
 /// <summary>Random faults, of which a seed replays any run.</summary>
-[Integration]
+[Slow]
 public sealed class Partitions_in_a_storm
 {
     private const int Brokers = 3;
@@ -12,7 +12,7 @@ public sealed class Partitions_in_a_storm
     public void Keep_what_they_have_acknowledged_and_have_all_replicas_in_sync_afterwards()
     {
         int acknowledged = 0;
-        for (int seed = 0; seed < 60; seed++)
+        foreach (int seed in Seeds.Take(60))
         {
             try
             {

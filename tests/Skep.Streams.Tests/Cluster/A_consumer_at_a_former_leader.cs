@@ -11,7 +11,7 @@ namespace Skep.Streams.Tests.Cluster;
 /// A broker that does not know of its successor names itself as the leader, and clients without leader epochs return to it. They would
 /// reset an offset that it called out of range.
 /// </summary>
-[Integration]
+[Slow]
 public sealed class A_consumer_at_a_former_leader
 {
     private const int Seeds = 10;

@@ -3,7 +3,7 @@ using Skep.Streams.Tests.Brokers;
 
 namespace Skep.Streams.Tests.Cluster;
 
-[Integration]
+[Slow]
 public sealed class A_new_idempotent_producer
 {
     [Fact]

@@ -7,7 +7,7 @@ using Skep.V1;
 namespace Skep.Streams.Tests.Cluster;
 
 /// <summary>One producer's requests, step by step, at the real brokers and coordinator.</summary>
-[Integration]
+[Slow]
 public sealed class A_transaction
 {
     [Theory]

@@ -5,7 +5,7 @@ using Skep.V1;
 namespace Skep.Streams.Tests.Cluster;
 
 /// <summary>The simulated brokers move them to a file three at a time.</summary>
-[Integration]
+[Slow]
 public sealed class Aborted_transactions
 {
     [Fact]

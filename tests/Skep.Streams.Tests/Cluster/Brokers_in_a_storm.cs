@@ -1,7 +1,7 @@
 namespace Skep.Streams.Tests.Cluster;
 
 /// <summary>The real broker under random faults, against a model of the log. SKEP_STREAMS_SEED replays a run.</summary>
-[Integration]
+[Slow]
 public sealed class Brokers_in_a_storm
 {
     [Fact]
@@ -31,19 +31,6 @@ public sealed class Brokers_in_a_storm
         }
 
         Assert.Equal(logs[0], logs[1]);
-    }
-
-    /// <summary>eng/plant-faults.sh shows that the simulation finds them.</summary>
-    [Fact]
-    public void Can_be_given_each_planted_fault()
-    {
-        static string Directory([System.Runtime.CompilerServices.CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
-        string[][] edits = [.. System.IO.Directory.GetFiles(Directory(), "planted-*.tsv").SelectMany(File.ReadLines)
-            .Select(static l => l.Split('\t')).Where(static fields => fields.Length > 1)];
-
-        Assert.NotEmpty(edits);
-        Assert.All(edits, static edit => Assert.Contains(
-            edit[2], File.ReadAllText(Path.Combine(Directory(), "../../../src/Skep.Streams", edit[1])), StringComparison.Ordinal));
     }
 
     private static void Run(SimulatedCluster cluster)

@@ -6,7 +6,7 @@ using Kind = Skep.V1.BrokerFault.Types.Kind;
 namespace Skep.Streams.Tests.Cluster;
 
 /// <summary>Brokers and managers that die, freeze or are cut off.</summary>
-[Integration]
+[Slow]
 public sealed class Brokers_that_are_away
 {
     private const int Seeds = 10;

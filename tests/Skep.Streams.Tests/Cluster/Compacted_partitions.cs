@@ -8,7 +8,7 @@ using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Streams.Tests.Cluster;
 
-[Integration]
+[Slow]
 public sealed class Compacted_partitions
 {
     [Fact]

@@ -4,7 +4,7 @@ using Kind = Skep.V1.BrokerFault.Types.Kind;
 namespace Skep.Streams.Tests.Cluster;
 
 /// <summary>Flipped bits and missing files.</summary>
-[Integration]
+[Slow]
 public sealed class Corrupt_replicas
 {
     private const int Seeds = 10;

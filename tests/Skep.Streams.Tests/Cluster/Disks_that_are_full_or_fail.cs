@@ -5,7 +5,7 @@ using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Streams.Tests.Cluster;
 
-[Integration]
+[Slow]
 public sealed class Disks_that_are_full_or_fail
 {
     private const int Seeds = 5;

@@ -5,7 +5,7 @@ using Kind = Skep.V1.BrokerFault.Types.Kind;
 namespace Skep.Streams.Tests.Cluster;
 
 /// <summary>Followers of Skep 0.2.0 could skip records at a segment boundary, so their files may have gaps.</summary>
-[Integration]
+[Slow]
 public sealed class Logs_of_the_release
 {
     private const int Batches = 40;

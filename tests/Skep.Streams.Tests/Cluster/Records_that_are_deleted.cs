@@ -1,6 +1,6 @@
 namespace Skep.Streams.Tests.Cluster;
 
-[Integration]
+[Slow]
 public sealed class Records_that_are_deleted
 {
     [Fact]

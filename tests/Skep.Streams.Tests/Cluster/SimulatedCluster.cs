@@ -37,7 +37,7 @@ internal sealed class SimulatedCluster
     public static void ForSeeds(int count, int brokers, Action<SimulatedCluster> test)
     {
         IEnumerable<int> seeds = int.TryParse(Environment.GetEnvironmentVariable("SKEP_STREAMS_SEED"), out int given) ? [given]
-            : Enumerable.Range(0, Environment.GetEnvironmentVariable("SKEP_SOAK") is null ? count : 20 * count);
+            : Seeds.Take(Seeds.For(count, count, 20 * count));
         foreach (int seed in seeds)
         {
             Run(seed, brokers, test);

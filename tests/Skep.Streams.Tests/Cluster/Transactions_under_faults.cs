@@ -1,7 +1,7 @@
 namespace Skep.Streams.Tests.Cluster;
 
 /// <summary>Exactly-once applications on the real brokers and coordinator. SKEP_STREAMS_SEED replays a run.</summary>
-[Integration]
+[Slow]
 public sealed class Transactions_under_faults
 {
     private const int Steps = 6;

@@ -128,7 +128,7 @@ public sealed class Partitions_that_are_spread
     [Fact]
     public void Come_to_rest_evenly_spread_whatever_happens_to_brokers()
     {
-        for (int seed = 0; seed < 200; seed++)
+        foreach (int seed in Seeds.Take(200))
         {
             new Partitions_that_are_spread().Run(new Random(seed), seed);
         }

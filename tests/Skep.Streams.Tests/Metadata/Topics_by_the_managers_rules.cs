@@ -139,7 +139,7 @@ public sealed class Topics_by_the_managers_rules
     [Fact]
     public void Are_the_same_from_a_snapshot_after_whatever_has_happened()
     {
-        for (int seed = 0; seed < 20; seed++)
+        foreach (int seed in Seeds.Take(20))
         {
             var random = new Random(seed);
             var managers = new ManagersAtWork();

@@ -4,9 +4,10 @@ namespace Skep.Streams.Tests.Storage;
 public sealed class Logs_that_lose_power
 {
     [Fact]
+    [Slow]
     public void Have_all_that_was_on_disk_and_nothing_that_was_truncated()
     {
-        for (int seed = 0; seed < 150; seed++)
+        foreach (int seed in Seeds.Take(150))
         {
             var logs = new LogsOnADisk(seed);
             for (int step = 0; step < 300; step++)

@@ -72,6 +72,7 @@ public sealed class Logging_in : TestConsole
     }
 
     [Fact]
+    [Slow]
     public async Task A_storm_from_one_address_leaves_room_for_others()
     {
         using var passwords = new Passwords(Time, NullLogger<Passwords>.Instance);

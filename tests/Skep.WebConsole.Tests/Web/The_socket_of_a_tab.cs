@@ -104,6 +104,7 @@ public sealed class The_socket_of_a_tab : TestConsole
     }
 
     [Fact]
+    [Slow]
     public async Task Outlives_ten_thousand_half_open_connections_which_keep_nobody_out()
     {
         await OpenAsync();

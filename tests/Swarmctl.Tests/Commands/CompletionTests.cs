@@ -24,7 +24,6 @@ public sealed class CompletionTests
     [InlineData("swarmctl service create --restart-del", "--restart-delay")]
     public async Task Bash_completes(string line, string completion)
     {
-        Assert.SkipUnless(File.Exists(Program), "the program is not beside its tests");
         string[] words = line.Split(' ');
         string script = $"""
             PATH={AppContext.BaseDirectory}:$PATH
@@ -37,10 +36,9 @@ public sealed class CompletionTests
     }
 
     [Fact]
-    [Integration]
+    [Needs("zsh")]
     public async Task Zsh_reads_its_script()
     {
-        Assert.SkipUnless(File.Exists("/bin/zsh"), "zsh is not installed");
         string script =
             $"PATH={AppContext.BaseDirectory}:$PATH; autoload -Uz compinit; compinit -D -u; source <(swarmctl completion zsh); "
             + "echo $_comps[swarmctl]";
@@ -48,10 +46,9 @@ public sealed class CompletionTests
     }
 
     [Fact]
-    [Integration]
+    [Needs("fish")]
     public async Task Fish_completes()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/fish"), "fish is not installed");
         string script =
             $"set PATH {AppContext.BaseDirectory} $PATH; swarmctl completion fish | source; complete --do-complete 'swarmctl nod'";
         Assert.Equal("node\n", await ShellAsync("fish", script));

@@ -12,7 +12,6 @@ public sealed class ProgramTests
     public async Task Fails_where_nothing_can_be_written(string to)
     {
         string program = Path.Combine(AppContext.BaseDirectory, "swarmctl");
-        Assert.SkipUnless(File.Exists(program), "the program is not beside its tests");
         using var process = Process.Start("/bin/sh", ["-c", $"exec '{program}' version {to}"]);
         await process.WaitForExitAsync(TestContext.Current.CancellationToken);
         Assert.Equal(255, process.ExitCode);

@@ -4,7 +4,7 @@ using Skep.TestEngine;
 
 namespace Swarmctl.Tests.Coordination;
 
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class Commands_on_a_tree
 {
     [Fact]

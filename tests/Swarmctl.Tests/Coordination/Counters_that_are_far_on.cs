@@ -7,7 +7,7 @@ using Skep.TestEngine;
 namespace Swarmctl.Tests.Coordination;
 
 /// <summary>Queues that have had more jobs than an import can make creations for.</summary>
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class Counters_that_are_far_on : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("swarmctl-counters-").FullName;

@@ -4,7 +4,7 @@ using Skep.TestEngine;
 namespace Swarmctl.Tests.Coordination;
 
 /// <summary>A node whose children's names alone are longer than any request may be: servers list them all the same.</summary>
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class Crowded_nodes
 {
     private const int Children = 4_500;

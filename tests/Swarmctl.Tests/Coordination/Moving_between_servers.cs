@@ -6,7 +6,7 @@ using Skep.TestEngine;
 
 namespace Swarmctl.Tests.Coordination;
 
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class Moving_between_servers
 {
     private const int Seed = 4711;

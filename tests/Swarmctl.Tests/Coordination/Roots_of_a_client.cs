@@ -4,7 +4,7 @@ using Skep.TestEngine;
 namespace Swarmctl.Tests.Coordination;
 
 /// <summary>Servers given with a chroot: <c>host:port/app</c>.</summary>
-[FullOnly]
+[Needs("zookeeper", "default-jre-headless")]
 public sealed class Roots_of_a_client
 {
     [Fact]

@@ -3,13 +3,12 @@ using Swarmctl.Tests.Stacks;
 
 namespace Swarmctl.Tests.Images;
 
-[Integration]
+[Needs(Need.Docker)]
 public sealed class A_build_on_a_real_engine : StackTest
 {
     [Fact]
     public async Task Is_pushed_with_only_its_changed_layer()
     {
-        Assert.SkipWhen(DockerEngine.WhyNot is not null, DockerEngine.WhyNot ?? "");
         await using DockerEngine engine = await DockerEngine.StartAsync();
         Manager.Variables["PATH"] = Environment.GetEnvironmentVariable("PATH")!;
         Manager.Variables["DOCKER_HOST"] = "unix://" + engine.Socket;

@@ -39,10 +39,9 @@ public sealed class Files_that_commands_write : IDisposable
     }
 
     [Fact]
-    [Integration]
+    [Needs(Need.Root)]
     public void A_replaced_file_keeps_its_owner_if_the_user_may_change_owners()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root gives files away");
         System.IO.File.WriteAllText(File, "older");
         Run("chown", "12345:23456", File);
         Write(File, "newer");

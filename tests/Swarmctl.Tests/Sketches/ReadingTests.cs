@@ -10,6 +10,7 @@ public sealed class ReadingTests
 {
     [Theory]
     [InlineData(1, 60), InlineData(2, 300), InlineData(3, 20_000), InlineData(4, 600_000)]
+    [Slow]
     public void Workers_together_take_each_line_of_a_file_once(int seed, int longest)
     {
         // Three segments, with empty lines, and lines that begin at a segment's first byte or end at its last.
@@ -32,6 +33,7 @@ public sealed class ReadingTests
 
     [Theory]
     [InlineData(5, 60), InlineData(6, 3_000), InlineData(7, 600_000)]
+    [Slow]
     public void Workers_together_take_each_line_of_a_stream_once(int seed, int longest)
     {
         byte[] bytes = Lines(seed, longest, 5_000_000);

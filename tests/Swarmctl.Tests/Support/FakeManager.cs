@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Swarmctl.Connection;
 
@@ -66,8 +65,7 @@ public sealed class FakeManager : IAsyncDisposable
     /// <summary>Starts to listen: in plaintext, or with TLS only, as Docker's daemon does.</summary>
     public async Task<FakeManager> StartAsync(bool tls = false)
     {
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(o =>
         {
             // Go's servers, which this stands for, do not look at the scheme.
@@ -81,7 +79,7 @@ public sealed class FakeManager : IAsyncDisposable
                 }
             });
         });
-        builder.Services.AddGrpc();
+        builder.Services.AddRoutingCore().AddGrpc();
         builder.Services.AddSingleton(Control)
             .AddSingleton(Logs).AddSingleton(Why).AddSingleton(Ca).AddSingleton(Managers).AddSingleton(Unlocking).AddSingleton(Packages);
         builder.Services.AddSingleton(Usage).AddSingleton(Streams).AddSingleton(Plans).AddSingleton(Lists).AddSingleton(Stacks)

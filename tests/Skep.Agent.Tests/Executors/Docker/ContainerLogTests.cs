@@ -6,7 +6,7 @@ using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 
 namespace Skep.Agent.Tests.Executors.Docker;
 
-[Integration]
+[Needs(Need.Docker)]
 public sealed class ContainerLogTests(EngineFixture fixture)
 {
     [Fact]

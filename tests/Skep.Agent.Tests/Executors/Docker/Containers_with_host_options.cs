@@ -8,7 +8,7 @@ using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 
 namespace Skep.Agent.Tests.Executors.Docker;
 
-[Integration]
+[Needs(Need.Docker)]
 public sealed class Containers_with_host_options(EngineFixture fixture)
 {
     private const HostAccess All = HostAccess.Privileged | HostAccess.Devices | HostAccess.SecurityOptions;

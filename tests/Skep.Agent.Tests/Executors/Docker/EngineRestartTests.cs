@@ -9,7 +9,7 @@ using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 namespace Skep.Agent.Tests.Executors.Docker;
 
 /// <summary>The engine goes and comes back while tasks run on it. It has an engine of its own, since others would fall with it.</summary>
-[Integration]
+[Needs(Need.Docker)]
 public sealed class EngineRestartTests : IDisposable
 {
     private readonly List<(TaskState State, string Err)> _moves = [];
@@ -22,7 +22,7 @@ public sealed class EngineRestartTests : IDisposable
     [InlineData(true)]
     public async Task A_task_that_ended_while_the_engine_was_away_is_reported_when_it_is_back(bool killed)
     {
-        await using DockerEngine engine = await EngineAsync();
+        await using DockerEngine engine = await DockerEngine.StartAsync();
         await using var run = new DockerRun(engine);
         SwarmTask task = Shell("trap 'exit 7' TERM; while :; do sleep 0.1; done");
         using TaskManager manager = Manage(run, task);
@@ -38,7 +38,7 @@ public sealed class EngineRestartTests : IDisposable
     [Fact]
     public async Task A_task_assigned_while_the_engine_is_away_waits_for_it_and_runs_once()
     {
-        await using DockerEngine engine = await EngineAsync();
+        await using DockerEngine engine = await DockerEngine.StartAsync();
         await using var run = new DockerRun(engine);
         await engine.KillAsync();
         using TaskManager manager = Manage(run, Shell("sleep 1000"));
@@ -47,16 +47,6 @@ public sealed class EngineRestartTests : IDisposable
         await UntilAsync(TaskState.Running);
         Assert.Single(await engine.ContainersAsync());
         await manager.RemoveAsync(Within());
-    }
-
-    private static async Task<DockerEngine> EngineAsync()
-    {
-        if (DockerEngine.WhyNot is { } why)
-        {
-            Assert.Skip(why);
-        }
-
-        return await DockerEngine.StartAsync();
     }
 
     private TaskManager Manage(DockerRun run, SwarmTask task)

@@ -17,7 +17,7 @@ using Skep.V1;
 
 namespace Skep.Agent.Tests.Executors.Docker;
 
-[Integration]
+[Needs(Need.Docker)]
 public sealed class Images_of_the_cluster(EngineFixture fixture)
 {
     [Fact]

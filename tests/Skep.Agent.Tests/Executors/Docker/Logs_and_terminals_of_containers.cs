@@ -9,7 +9,7 @@ using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 
 namespace Skep.Agent.Tests.Executors.Docker;
 
-[Integration]
+[Needs(Need.Docker)]
 public sealed class Logs_and_terminals_of_containers(EngineFixture fixture)
 {
     [Fact]

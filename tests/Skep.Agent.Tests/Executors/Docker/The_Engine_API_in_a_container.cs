@@ -9,7 +9,7 @@ using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 namespace Skep.Agent.Tests.Executors.Docker;
 
 /// <summary>Which socket a real container has, also after the node's sockets were bound again.</summary>
-[Integration]
+[Needs(Need.Docker)]
 public sealed class The_Engine_API_in_a_container(EngineFixture fixture) : IDisposable
 {
     private const string Usual = "/var/run/docker.sock";

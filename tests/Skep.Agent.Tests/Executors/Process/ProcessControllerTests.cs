@@ -8,7 +8,7 @@ using static Skep.Agent.Tests.Executors.Process.ProcessTasks;
 
 namespace Skep.Agent.Tests.Executors.Process;
 
-[Integration]
+[Needs(Need.Root)]
 public sealed class ProcessControllerTests
 {
     [Fact]

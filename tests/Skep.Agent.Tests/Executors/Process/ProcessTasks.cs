@@ -18,7 +18,6 @@ internal sealed class ProcessTasks : IAsyncDisposable
 
     public ProcessTasks(bool allowRoot = false)
     {
-        Assert.SkipUnless(Environment.UserName == "root", "starting tasks as other users needs root");
         Options = new ProcessExecutorOptions
         {
             StateDir = Directory.CreateTempSubdirectory("skep-process-").FullName,

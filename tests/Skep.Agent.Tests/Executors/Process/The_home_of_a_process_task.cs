@@ -7,7 +7,7 @@ using static Skep.Agent.Tests.Executors.Process.ProcessTasks;
 
 namespace Skep.Agent.Tests.Executors.Process;
 
-[Integration]
+[Needs(Need.Root)]
 public sealed class The_home_of_a_process_task
 {
     private const string Workdir = "skep.workdir";

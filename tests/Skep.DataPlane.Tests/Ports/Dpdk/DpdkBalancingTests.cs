@@ -13,13 +13,13 @@ using Skep.DataPlane.Workers;
 
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
-[FullOnly]
+[Needs(Need.Root, "dpdk-dev", "iproute2")]
 public sealed class DpdkBalancingTests
 {
     [Fact]
     public void A_worker_balances_from_a_dpdk_port_to_another_and_loses_no_mbuf()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         const int clients = 500;
         using var pool = new MbufPool(2048);
         using (var front = new DpdkPort("net_ring24", pool))
@@ -66,8 +66,7 @@ public sealed class DpdkBalancingTests
     [Fact]
     public void Two_workers_balance_over_two_queues_of_devices_that_spread_frames()
     {
-        Netns.RequireRoot();
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var net = new Netns();
         string name = net.Add("dw");
         Netns.Shell(name, "echo 1 > /proc/sys/net/ipv6/conf/default/disable_ipv6");
@@ -135,8 +134,8 @@ public sealed class DpdkBalancingTests
         {
             PacketHeaders came = default;
             Assert.True(farPool.TryCopy(frame, out Packet packet));
-            DpdkFixture.Until($"{from.Name} takes a frame", () => from.Send([packet]) == 1);
-            DpdkFixture.Until($"a frame of connection {port} comes by {to.Name}", () =>
+            Poll.Until($"{from.Name} takes a frame", () => from.Send([packet]) == 1);
+            Poll.Until($"a frame of connection {port} comes by {to.Name}", () =>
             {
                 var burst = new Packet[8];
                 int count = to.Receive(burst);

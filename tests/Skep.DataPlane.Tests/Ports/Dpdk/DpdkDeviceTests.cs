@@ -8,7 +8,7 @@ using Skep.DataPlane.Tests.Workers;
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
 /// <summary>Virtual devices that are also the kernel's, which stands at their far side and knows nothing of mbufs.</summary>
-[FullOnly]
+[Needs(Need.Root, "dpdk-dev", "iproute2")]
 public sealed class DpdkDeviceTests
 {
     private const ushort Ours = 0x88B5;
@@ -16,8 +16,7 @@ public sealed class DpdkDeviceTests
     [Fact]
     public void Frames_of_the_kernel_come_in_by_net_tap_and_go_out_by_it_as_they_are()
     {
-        Netns.RequireRoot();
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var net = new Netns();
         string name = net.Add("dt");
         Netns.Shell(name, "echo 1 > /proc/sys/net/ipv6/conf/default/disable_ipv6");
@@ -31,8 +30,7 @@ public sealed class DpdkDeviceTests
     [Fact]
     public void Frames_of_a_veth_come_in_by_net_af_packet_and_go_out_by_it_as_they_are()
     {
-        Netns.RequireRoot();
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var net = new Netns();
         string name = net.Add("da");
         Netns.Shell(
@@ -49,7 +47,7 @@ public sealed class DpdkDeviceTests
     [Fact]
     public void A_device_of_the_kernel_that_is_not_there_is_named_in_the_error()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(512);
         IOException failed = Assert.Throws<IOException>(() => new DpdkPort("net_af_packet9,iface=nosuch", pool));
         Assert.Contains("net_af_packet9,iface=nosuch", failed.Message, StringComparison.Ordinal);
@@ -67,7 +65,7 @@ public sealed class DpdkDeviceTests
         using (var kernel = new AfPacketPort(kernelDevice, kernelPool))
         {
             alsoHolds(port);
-            DpdkFixture.Until("the link comes up", () => port.Device.Link.Up);
+            Poll.Until("the link comes up", () => port.Device.Link.Up);
             byte[][] frames = [.. Enumerable.Range(0, 100).Select(
                 n => Frames.Ethernet(Frames.Client, Frames.Us, Ours, [.. Enumerable.Range(0, 46 + n * 14).Select(i => (byte)(i * n))]))];
             Assert.Equal(frames, Pass(kernelPool, kernel, port, frames));
@@ -84,8 +82,8 @@ public sealed class DpdkDeviceTests
         foreach (byte[] frame in frames)
         {
             Assert.True(pool.TryCopy(frame, out burst[0]));
-            DpdkFixture.Until($"{from.Name} takes a frame", () => from.Send(burst) == 1);
-            DpdkFixture.Until($"{to.Name} receives frame {got.Count} of {from.Name}'s", () =>
+            Poll.Until($"{from.Name} takes a frame", () => from.Send(burst) == 1);
+            Poll.Until($"{to.Name} receives frame {got.Count} of {from.Name}'s", () =>
             {
                 var arrived = new Packet[8];
                 int count = to.Receive(arrived);

@@ -11,25 +11,10 @@ internal static class DpdkFixture
     public static readonly DpdkOptions Options = new() { HugePages = false, MemoryMb = 128 };
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>Skips the test where DPDK is not installed, or does not start for want of ACLs.</summary>
-    public static void Require()
+    public static void Start()
     {
-        try
-        {
-            DpdkLibraries.Require();
-        }
-        catch (IOException e)
-        {
-            Assert.Skip(e.Message);
-        }
-        try
-        {
-            DpdkEal.Start(Options);
-        }
-        catch (IOException e) when (Environment.UserName != "root")
-        {
-            Assert.Skip(e.Message);
-        }
+        DpdkLibraries.Require();
+        DpdkEal.Start(Options);
     }
 
     /// <summary>Sends frames by one port and takes what comes out of another; every packet goes back to the pool.</summary>
@@ -64,17 +49,6 @@ internal static class DpdkFixture
                 got.Add(burst[i].Bytes.ToArray());
             }
             port.Return(burst.AsSpan(0, count));
-        }
-    }
-
-    /// <summary>Waits for something to be so.</summary>
-    public static void Until(string phase, Func<bool> isSo)
-    {
-        using var timeout = new CancellationTokenSource(Timeout);
-        while (!isSo())
-        {
-            Assert.False(timeout.IsCancellationRequested, $"{phase}: not within {Timeout}");
-            Thread.Yield();
         }
     }
 }

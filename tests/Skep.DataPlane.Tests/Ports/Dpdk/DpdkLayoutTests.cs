@@ -8,7 +8,7 @@ using Skep.DataPlane.Ports.Dpdk.Native;
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
 /// <summary>Our structures beside those of DPDK's headers, as the C compiler lays them out.</summary>
-[FullOnly]
+[Needs(Need.Root, "dpdk-dev", "gcc")]
 public sealed class DpdkLayoutTests
 {
     private static readonly (Type Type, string Native, (string Field, string NativeField)[] Fields)[] Structures =
@@ -68,8 +68,6 @@ public sealed class DpdkLayoutTests
     [Fact]
     public void Every_field_is_where_the_c_compiler_puts_it()
     {
-        Assert.SkipUnless(Directory.Exists("/usr/include/dpdk"), "DPDK's headers (package libdpdk-dev) are not installed");
-        Assert.SkipUnless(Run("gcc", "--version") is not null, "gcc is not installed");
         var expected = new Dictionary<string, ulong>(Numbers.Select(static n => KeyValuePair.Create(n.Native, n.Ours)));
         foreach ((Type type, string native, (string Field, string NativeField)[] fields) in Structures)
         {

@@ -5,13 +5,13 @@ using Skep.DataPlane.Ports.Dpdk.Native;
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
 /// <summary>Mbufs that other programs and drivers may hand over, put into a ring by hand.</summary>
-[FullOnly]
+[Needs(Need.Root, "dpdk-dev")]
 public sealed unsafe class DpdkMbufTests
 {
     [Fact]
     public void A_frame_in_several_segments_is_dropped_and_counted_and_all_its_segments_go_back()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(512);
         using var port = new DpdkPort("net_ring16", pool);
         var sent = new Packet[3];
@@ -38,7 +38,7 @@ public sealed unsafe class DpdkMbufTests
     [InlineData(6)]
     public void A_frame_whose_tag_the_driver_took_off_is_not_taken_for_one_of_another_network(int place)
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(512);
         using var port = new DpdkPort("net_ring18", pool);
         var sent = new Packet[7];
@@ -59,7 +59,7 @@ public sealed unsafe class DpdkMbufTests
     [Fact]
     public void A_frame_begins_where_its_mbuf_says()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(512);
         using var port = new DpdkPort("net_ring17", pool);
         foreach (ushort offset in new ushort[] { 0, 77, 128, 500, (ushort)(2048 + Mbuf.HeadroomBytes - PacketPool.MinBufferBytes) })
@@ -83,7 +83,7 @@ public sealed unsafe class DpdkMbufTests
     [Fact]
     public void A_frame_so_far_behind_in_its_mbuf_that_no_reply_would_fit_is_dropped_and_counted()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(512);
         using var port = new DpdkPort("net_ring18", pool);
         Assert.True(pool.TryRent(60, out Packet packet));
@@ -96,7 +96,7 @@ public sealed unsafe class DpdkMbufTests
     [Fact]
     public void An_mbuf_that_is_held_twice_goes_back_when_both_have_given_it_up()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(64);
         Assert.True(pool.TryRent(60, out Packet packet));
         packet.Header->References = 2;
@@ -109,7 +109,7 @@ public sealed unsafe class DpdkMbufTests
     [Fact]
     public void Mbufs_of_two_pools_that_meet_in_a_ring_go_back_each_to_its_own()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using MbufPool own = new(64), other = new(64);
         using var port = new DpdkPort("net_ring19", own);
         Assert.True(own.TryCopy([1], out Packet a));
@@ -124,7 +124,7 @@ public sealed unsafe class DpdkMbufTests
     [Fact]
     public void A_thread_gives_its_lcore_up_when_it_ends()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         // A thread ends a little after it was joined, so that the next one has another lcore now and then, with free mbufs of
         // its own at hand.
         using var pool = new MbufPool(4096, 128);

@@ -5,7 +5,7 @@ using Skep.DataPlane.Ports.Dpdk;
 
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
-[FullOnly]
+[Needs(Need.Root, "dpdk-dev")]
 public sealed class DpdkPortOptionsTests
 {
     [Fact]
@@ -23,7 +23,7 @@ public sealed class DpdkPortOptionsTests
     [Fact]
     public void A_port_opens_by_its_words_and_says_which_are_wrong()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(512);
         using OpenDevice port = PortDrivers.Open(PortSpec.Parse("dpdk:net_ring26,descriptors=256"), [pool]);
         Assert.Equal(("net_ring26", pool), (port.Name, Assert.Single(port.Queues).Pool));

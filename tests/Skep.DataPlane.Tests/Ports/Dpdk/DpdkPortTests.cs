@@ -6,18 +6,18 @@ using Skep.DataPlane.Ports.Dpdk;
 
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
-[FullOnly]
+[Needs(Need.Root, "dpdk-dev")]
 public sealed class DpdkPortTests
 {
     [Fact]
     public void Frames_come_out_of_a_ring_as_they_went_in()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(512);
         using (var port = new DpdkPort("net_ring0", pool))
         {
-            Gen.Byte.Array[1, 2048].Array[1, 200].Sample(
-                frames => Assert.Equal(frames, DpdkFixture.Through(pool, port, port, frames)), iter: 50, threads: 1);
+            Gen.Byte.Array[1, 2048].Array[1, 200].ForAll(
+                frames => Assert.Equal(frames, DpdkFixture.Through(pool, port, port, frames)), iter: 50);
             Assert.Equal(0, port.Counters.TooLong);
         }
         Assert.Equal(512, pool.Available);
@@ -26,7 +26,7 @@ public sealed class DpdkPortTests
     [Fact]
     public void No_mbuf_is_lost_in_a_million_bursts()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(2048);
         using var port = new DpdkPort("net_null1", pool);
         var burst = new Packet[32];
@@ -50,7 +50,7 @@ public sealed class DpdkPortTests
     [Fact]
     public void What_waits_in_a_ring_goes_back_to_the_pool_when_the_port_closes()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(512);
         using (var port = new DpdkPort("net_ring2", pool))
         {
@@ -70,7 +70,7 @@ public sealed class DpdkPortTests
     [Fact]
     public void A_full_ring_takes_no_more_than_it_holds()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(2048);
         using var port = new DpdkPort("net_ring3", pool);
         var burst = new Packet[200];
@@ -92,7 +92,7 @@ public sealed class DpdkPortTests
     [Fact]
     public void The_link_goes_down_and_up()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(512);
         using var port = new DpdkPort("net_ring4", pool);
         Assert.True(port.Device.Link.Up);
@@ -105,7 +105,7 @@ public sealed class DpdkPortTests
     [Fact]
     public void A_device_that_spreads_frames_has_a_port_for_each_queue_and_one_that_cannot_says_so()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using MbufPool first = new(512), second = new(512);
         using (var device = new DpdkDevice("net_null5", [first, second]))
         {
@@ -128,7 +128,7 @@ public sealed class DpdkPortTests
     [Fact]
     public void A_device_is_open_once_at_a_time_and_a_pool_outlives_it()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         var pool = new MbufPool(512);
         var port = new DpdkPort("net_null10", pool);
         Assert.Equal("'net_null10' is already open", Assert.Throws<IOException>(() => new DpdkPort("net_null10", pool)).Message);
@@ -146,7 +146,7 @@ public sealed class DpdkPortTests
     [Fact]
     public void Packets_of_another_kind_of_pool_are_refused_at_once()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(512);
         using var others = new PacketPool(4);
         using var port = new DpdkPort("net_ring6", pool);
@@ -162,7 +162,7 @@ public sealed class DpdkPortTests
     [Fact]
     public void A_pool_gives_what_it_has_and_no_more()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(64, bufferBytes: 256);
         var packets = new List<Packet>();
         while (pool.TryRent(256, out Packet packet))
@@ -179,7 +179,7 @@ public sealed class DpdkPortTests
     [Fact]
     public void A_memory_port_and_a_dpdk_port_exchange_packets_of_one_pool()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         using var pool = new MbufPool(512);
         using var memory = new MemoryPort("m", Frames.Us, pool);
         using var ring = new DpdkPort("net_ring7", pool);

@@ -3,7 +3,7 @@ using Skep.DataPlane.Ports.Dpdk;
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
 /// <summary>What users are told when DPDK cannot be had.</summary>
-[FullOnly]
+[Needs(Need.Root, "dpdk-dev")]
 public sealed class DpdkStartingTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-dpdk").FullName;
@@ -91,7 +91,7 @@ public sealed class DpdkStartingTests : IDisposable
     [Fact]
     public void It_starts_once_and_with_one_set_of_options()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         DpdkEal.Start(DpdkFixture.Options);
         DpdkEal.Start(DpdkFixture.Options with { PciDevices = [] });
         Assert.StartsWith("DPDK 2", DpdkEal.Version!, StringComparison.Ordinal);
@@ -107,7 +107,7 @@ public sealed class DpdkStartingTests : IDisposable
     [Fact]
     public void A_pool_larger_than_the_memory_says_so()
     {
-        DpdkFixture.Require();
+        DpdkFixture.Start();
         Assert.StartsWith(
             "1000000 packet buffers of 2048 bytes are not available (",
             Assert.Throws<IOException>(() => new MbufPool(1_000_000)).Message,

@@ -24,11 +24,11 @@ public sealed class A_leader_that_fails_during_an_order
     }
 
     [Fact]
-    [Integration]
+    [Slow]
     public async Task Leaves_one_certificate_per_host_after_many_crashes_outages_and_rejected_nonces()
     {
         string[] hosts = ["a.example.com", "b.example.com", "c.example.com"];
-        for (int seed = 0; seed < 20; seed++)
+        foreach (int seed in Seeds.Take(20))
         {
             await using var leader = new SimulatedLeader();
             var random = new Random(seed);

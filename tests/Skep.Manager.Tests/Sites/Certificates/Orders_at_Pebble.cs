@@ -12,7 +12,7 @@ using Skep.V1;
 
 namespace Skep.Manager.Tests.Sites.Certificates;
 
-[Integration]
+[Needs("pebble")]
 public sealed class Orders_at_Pebble
 {
     private const string Shop = "shop.example.com";

@@ -21,7 +21,6 @@ internal sealed class Pebble : IDisposable
     /// <param name="httpPort">Takes the place of port 80 in validations.</param>
     public async Task StartAsync(int httpPort)
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/pebble"), "pebble is not installed");
         (IPEndPoint api, IPEndPoint dns, IPEndPoint management) = (Reserve(), Reserve(), Reserve());
         using ECDsa key = TestCa.NewKey();
         Write("key.pem", key.ExportPkcs8PrivateKeyPem());

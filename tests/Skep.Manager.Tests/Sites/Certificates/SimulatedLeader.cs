@@ -8,10 +8,11 @@ using Skep.V1;
 namespace Skep.Manager.Tests.Sites.Certificates;
 
 /// <summary>The leader's certificate keeper on a fake clock, with a scripted authority and a router.</summary>
-public class SimulatedLeader : IProposer, ILogger, IAsyncDisposable
+public class SimulatedLeader : IProposer, IAsyncDisposable
 {
     internal const string Shop = "shop.example.com";
 
+    private readonly KeptLog _log = new(LogLevel.Warning);
     private StoreSubscription? _commits;
     private IReadOnlyList<AcmeChallenge> _routerHas = [];
     private bool _isRunning;
@@ -22,7 +23,7 @@ public class SimulatedLeader : IProposer, ILogger, IAsyncDisposable
         Store = new(Time, this);
         Authority = new(Time, (host, token) => _routerHas.FirstOrDefault(c => c.Host == host && c.Token == token)?.Response);
         Authority.Step = Step;
-        Context = new(Store, Time, this)
+        Context = new(Store, Time, _log)
         {
             HasRouter = () => HasRouter,
             UntilAppliedAsync = async (_, _, ct) =>
@@ -63,7 +64,7 @@ public class SimulatedLeader : IProposer, ILogger, IAsyncDisposable
 
     internal int CrashCount { get; private set; }
 
-    internal System.Collections.Concurrent.ConcurrentQueue<string> Warnings { get; } = [];
+    internal IReadOnlyList<string> Warnings => _log.Lines;
 
     public async ValueTask DisposeAsync()
     {
@@ -81,13 +82,6 @@ public class SimulatedLeader : IProposer, ILogger, IAsyncDisposable
         Step();
         return Task.FromResult(Store.Version);
     }
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
-
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? e, Func<TState, Exception?, string> format) =>
-        Warnings.Enqueue(format(state, e));
 
     internal SiteCertificateStatus Status(string host = Shop) => Api.Statuses()[host];
 

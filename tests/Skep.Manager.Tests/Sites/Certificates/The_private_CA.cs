@@ -33,7 +33,7 @@ public sealed class The_private_CA : SimulatedLeader
     }
 
     [Theory]
-    [Integration]
+    [Needs("curl", "openssl")]
     [InlineData("localhost", "localhost")]
     [InlineData("shop.localhost", "shop.localhost")]
     [InlineData("*.apps.internal", "shop.apps.internal")]
@@ -60,7 +60,7 @@ public sealed class The_private_CA : SimulatedLeader
     }
 
     [Theory]
-    [Integration]
+    [Needs("openssl")]
     [InlineData("bank.example.com", "permitted subtree violation")]
     [InlineData("192.0.2.1", "excluded subtree violation")]
     public async Task Cannot_vouch_for_a_public_name_or_an_address(string name, string error)
@@ -86,7 +86,6 @@ public sealed class The_private_CA : SimulatedLeader
 
     private static async Task<string> RunAsync(string ca, string leaf, string tool, string arguments)
     {
-        Assert.SkipUnless(File.Exists($"/usr/bin/{tool}"), $"{tool} is not installed");
         DirectoryInfo directory = Directory.CreateTempSubdirectory("skep-private-ca-");
         try
         {

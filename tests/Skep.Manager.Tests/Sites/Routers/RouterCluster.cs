@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Api;
 using Skep.Manager.Sites;
@@ -15,7 +13,7 @@ using Skep.V1;
 namespace Skep.Manager.Tests.Sites.Routers;
 
 /// <summary>A leader with the routers m1 (a manager) and w1 (an allowed worker), and the worker w2, which is not allowed.</summary>
-internal sealed class RouterCluster : IAsyncDisposable, ILogger<RouterHub>
+internal sealed class RouterCluster : IAsyncDisposable
 {
     private static readonly StoredKind<SiteCertificate> Certificates = new("test.certificate", SiteCertificate.Parser);
     private static readonly StoredKind<AcmeChallenge> Challenges = new("test.challenge", AcmeChallenge.Parser);
@@ -30,7 +28,7 @@ internal sealed class RouterCluster : IAsyncDisposable, ILogger<RouterHub>
             static view => [.. Certificates.All(view).Select(static stored => stored.Value)],
             static view => [.. Challenges.All(view).Select(static stored => stored.Value)],
             static change => change.Object is Resource { Kind: "test.certificate" or "test.challenge" });
-        Hub = new(Store, _ => CatchUp(), source, Time, this);
+        Hub = new(Store, _ => CatchUp(), source, Time, Log.For<RouterHub>());
     }
 
     public FakeTimeProvider Time { get; } = new();
@@ -39,19 +37,9 @@ internal sealed class RouterCluster : IAsyncDisposable, ILogger<RouterHub>
 
     public RouterHub Hub { get; }
 
-    public ConcurrentQueue<string> Log { get; } = new();
+    public KeptLog Log { get; } = new();
 
     public Func<Task<bool>> CatchUp { get; set; } = static () => Task.FromResult(true);
-
-    public static async Task UntilAsync(Func<bool> condition, string phase)
-    {
-        long deadline = Environment.TickCount64 + 20_000;
-        while (!condition())
-        {
-            Assert.True(Environment.TickCount64 < deadline, $"timed out: {phase}");
-            await Task.Yield();
-        }
-    }
 
     public static async Task<RpcException> ErrorOfAsync(Task call) =>
         await Assert.ThrowsAsync<RpcException>(() => call.Within("the error"));
@@ -59,7 +47,7 @@ internal sealed class RouterCluster : IAsyncDisposable, ILogger<RouterHub>
     public Task LeadAsync()
     {
         Hub.Start();
-        return UntilAsync(() => Hub.IsRunning, "the loop starts");
+        return Poll.UntilAsync(() => Hub.IsRunning, "the loop starts");
     }
 
     public void Allow(params string[] workers) => Store.Commit(tx => StoredSettings.Put(tx, new() { RouterNodeIds = { workers } }));
@@ -108,14 +96,6 @@ internal sealed class RouterCluster : IAsyncDisposable, ILogger<RouterHub>
         await Hub.DisposeAsync();
         Store.Dispose();
     }
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        Log.Enqueue(formatter(state, exception));
 
     private static Node Router(string id, NodeRole role) => A.Node(id).With(node =>
     {

@@ -66,8 +66,8 @@ public sealed class The_drain_of_a_task : IAsyncLifetime
         await ConfirmAsync(_manager, "t2");
         Assert.Equal(1, await next.Within("the next drain"));
 
-        await UntilAsync(() => !_cluster.Log.IsEmpty, "the warning");
-        Assert.StartsWith("Router host-w1 has not applied", Assert.Single(_cluster.Log), StringComparison.Ordinal);
+        await Poll.UntilAsync(() => _cluster.Log.HasNext, "the warning");
+        Assert.StartsWith("Router host-w1 has not applied", Assert.Single(_cluster.Log.Lines), StringComparison.Ordinal);
         Assert.Equal((1, "w1"), (Hub.LaggingCount, Assert.Single(Hub.Connected, static r => r.Latest.Problems.Count == 1).NodeId));
         Hub.Receive(_worker, new() { AppliedSequence = probe });
         Assert.Equal(0, Hub.LaggingCount);

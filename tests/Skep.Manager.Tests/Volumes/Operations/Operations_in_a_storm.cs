@@ -6,15 +6,15 @@ using Skep.V1;
 
 namespace Skep.Manager.Tests.Volumes;
 
-[Integration]
+[Slow]
 public sealed class Operations_in_a_storm : OperationCluster
 {
     private static readonly string[] Nodes = ["n1", "n2", "n3"];
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Environment.GetEnvironmentVariable("SKEP_SOAK") is null ? 12 : 300)];
+    public static TheoryData<int> AllSeeds => [.. Seeds.Take(Seeds.For(12, 12, 300), from: 1)];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(AllSeeds))]
     public async Task Lose_no_write_keep_no_inconsistent_snapshot_and_leave_the_service_running(int seed)
     {
         var random = new Random(seed);

@@ -5,7 +5,7 @@ using static Skep.Streams.Tests.Cluster.Mirrors.SimulatedMirror;
 
 namespace Skep.Streams.Tests.Cluster.Mirrors;
 
-[Integration]
+[Slow]
 public sealed class A_mirror
 {
     [Theory]

@@ -1,10 +1,10 @@
 namespace Skep.Streams.Tests.Cluster.Mirrors;
 
-[Integration]
+[Slow]
 public sealed class A_mirror_in_a_storm
 {
     [Fact]
-    public void Has_the_committed_records_at_their_offsets_and_moves_no_group_past_one() => SimulatedMirror.Run(seeds: 6, test: static m =>
+    public void Has_the_committed_records_at_their_offsets_and_moves_no_group_past_one() => SimulatedMirror.Run(static m =>
     {
         List<SourceLog> logs = m.Source.Create("orders", partitions: 3);
         m.Create();
@@ -34,7 +34,7 @@ public sealed class A_mirror_in_a_storm
             Assert.Equal(log.Committed(log.Start), m.Read(index));
             Assert.Equal((log.End, -1), (m.Offset(index)!.Offset, m.Offset(index)!.LeaderEpoch));
         }
-    });
+    }, seeds: Seeds.For(6, 12, 12));
 
     private static void Act(SimulatedMirror m, SourceLog log, int index)
     {

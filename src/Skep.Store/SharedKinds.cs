@@ -28,6 +28,15 @@ public static class SharedKinds
     /// <summary>The names of the cluster's images, by <see cref="KeyOfImageName"/>.</summary>
     public static StoredKind<StoredImageName> ImageNames { get; } = new(ImageName, StoredImageName.Parser);
 
+    /// <summary>The latest deployment of each stack, by <see cref="KeyOfStack"/>.</summary>
+    public static StoredKind<StoredDeployment> Deployments { get; } = new("skep.deployment.v1", StoredDeployment.Parser);
+
     /// <summary>The key of a name in <see cref="ImageNames"/>.</summary>
-    public static string KeyOfImageName(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
+    public static string KeyOfImageName(string name) => HashOf(name);
+
+    /// <summary>The key of a stack in <see cref="Deployments"/>.</summary>
+    public static string KeyOfStack(string stack) => HashOf(stack);
+
+    // Names in the store are case-insensitive, but those of images and stacks are not.
+    private static string HashOf(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
 }

@@ -156,7 +156,7 @@ public static class CallCatalogue
         ("RemoveSecret", Write(On<Secret, RemoveSecretRequest>(Secrets, static r => r.SecretId))),
         ("GetConfig", Read(On<Config, GetConfigRequest>(View, static r => r.ConfigId))),
         ("ListConfigs", Read(Filtered<Config, ListConfigsResponse>(static r => r.Configs))),
-        ("CreateConfig", Write(Checked<CreateConfigRequest>(Operate.Name, static (c, r) => c.Require(Operate, r.Spec?.Annotations)))),
+        ("CreateConfig", Write(Checked<CreateConfigRequest>(Operate.Name, RequestChecks.CreateConfig))),
         ("UpdateConfig", Write(Relabels<Config, UpdateConfigRequest>(Operate, static r => (r.ConfigId, r.Spec?.Annotations)))),
         ("RemoveConfig", Write(On<Config, RemoveConfigRequest>(Operate, static r => r.ConfigId))),
         ("GetNetwork", Read(On<Network, GetNetworkRequest>(View, static r => r.NetworkId))),

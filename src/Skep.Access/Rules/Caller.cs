@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Stacks;
 using Skep.Store;
 using Skep.V1;
 
@@ -9,6 +10,14 @@ namespace Skep.Access.Rules;
 /// <summary>An authenticated user, and the cluster's objects at the time of a call. It is valid during one read.</summary>
 internal sealed record Caller(Person Person, LoginSession Session, IStoreView View)
 {
+    /// <summary>The objects that can belong to a stack.</summary>
+    public IEnumerable<IStoreObject> StackableObjects =>
+        [.. View.List<Service>(), .. View.List<Network>(), .. View.List<Secret>(), .. View.List<Config>()];
+
+    /// <summary>Those objects by their stack. They are read once, because a request can declare thousands of objects.</summary>
+    public ILookup<string?, IStoreObject> ObjectsByStack =>
+        field ??= StackableObjects.ToLookup(static stored => StackLabels.StackOf(StackObjects.AnnotationsOf(stored)));
+
     /// <summary>Whether the user has a permission for an object; without an object, for the whole cluster.</summary>
     public bool Has(Permission permission, Annotations? target = null) => Person.Grants.Any(g => permission.IsIn(g) && Covers(g, target));
 
@@ -24,11 +33,12 @@ internal sealed record Caller(Person Person, LoginSession Session, IStoreView Vi
     }
 
     /// <summary>Requires a permission for an object with these labels.</summary>
-    public void Require(Permission permission, Annotations? target, string what = "this")
+    /// <param name="remedy">A sentence that ends the error.</param>
+    public void Require(Permission permission, Annotations? target, string what = "this", string? remedy = null)
     {
         if (!Has(permission, target))
         {
-            throw Lacks(what, $"{permission.Name} for one of its labels, or for the whole cluster");
+            throw Lacks(what, $"{permission.Name} for one of its labels, or for the whole cluster", remedy);
         }
     }
 
@@ -53,6 +63,6 @@ internal sealed record Caller(Person Person, LoginSession Session, IStoreView Vi
 
     private static bool Covers(Grant grant, Annotations? target) => grant.Label.Length == 0 || new LabelScope([grant.Label]).Allows(target);
 
-    private Grpc.Core.RpcException Lacks(string what, string needed) =>
-        Refusal.Denied($"{what} needs {needed}; {Person.Name} has: {GrantText.Of(Person)}");
+    private Grpc.Core.RpcException Lacks(string what, string needed, string? remedy = null) =>
+        Refusal.Denied($"{what} needs {needed}; {Person.Name} has: {GrantText.Of(Person)}{(remedy is null ? "" : $". {remedy}")}");
 }

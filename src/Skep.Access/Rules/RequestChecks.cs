@@ -32,6 +32,7 @@ internal static class RequestChecks
     public static void CreateNetwork(Caller caller, CreateNetworkRequest request)
     {
         caller.Require(Permission.Operate, request.Spec?.Annotations, "a new network");
+        StackNameChecks.CheckLabel(caller, Permission.Operate, request.Spec?.Annotations);
         RequireOverlay(caller, request.Spec);
     }
 
@@ -44,10 +45,17 @@ internal static class RequestChecks
     public static void CreateSecret(Caller caller, CreateSecretRequest request)
     {
         caller.Require(Permission.Secrets, request.Spec?.Annotations, "a new secret");
+        StackNameChecks.CheckLabel(caller, Permission.Secrets, request.Spec?.Annotations);
         if (request.Spec?.Driver is not null)
         {
             caller.RequireEverywhere(Permission.Secrets, "a secret with a driver");
         }
+    }
+
+    public static void CreateConfig(Caller caller, CreateConfigRequest request)
+    {
+        caller.Require(Permission.Operate, request.Spec?.Annotations, "a new config");
+        StackNameChecks.CheckLabel(caller, Permission.Operate, request.Spec?.Annotations);
     }
 
     // A node's labels can make it replace its binaries, and its role gives it the cluster's keys.

@@ -21,6 +21,7 @@ internal static class ServiceChecks
         // Here and not only at admission, because the leader may be a release that does not know the label.
         EngineApiMounts.Restrict(request.Spec);
         caller.Require(Permission.Operate, request.Spec?.Annotations, "a new service");
+        StackNameChecks.CheckLabel(caller, Permission.Operate, request.Spec?.Annotations);
         CheckLabels(caller, SkepLabels.GrantedBy(request.Spec));
         CheckReach(caller, request.Spec ?? new());
         RouteChecks.Check(caller, request.Spec ?? new(), null);
@@ -43,6 +44,7 @@ internal static class ServiceChecks
     public static void Change(Caller caller, Service stored, ServiceSpec wanted)
     {
         caller.Require(Permission.Operate, wanted.Annotations, "the changed service");
+        StackNameChecks.CheckLabel(caller, Permission.Operate, wanted.Annotations, stored.Spec.Annotations);
         CheckLabels(caller, SkepLabels.GrantedBy(wanted, stored));
         RouteChecks.Check(caller, wanted, stored);
         if (!ProgramOf(wanted).Equals(ProgramOf(stored.Spec)))
@@ -67,7 +69,7 @@ internal static class ServiceChecks
         }
         foreach (ConfigSpec config in request.Configs)
         {
-            caller.Require(Permission.Operate, config.Annotations, "a new config");
+            RequestChecks.CreateConfig(caller, new() { Spec = config });
         }
 
         // A user who may create an object may also use it, so only references to stored objects are left to check.

@@ -4,14 +4,13 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Stacks;
-using Skep.Store;
 using Skep.V1;
 
 namespace Skep.Access.Rules;
 
 /// <summary>
-/// A call on a stack needs the permissions of the single calls that would make the same changes. The stack's label grants nothing by
-/// itself, because anyone can put it on an object.
+/// A call on a stack needs the permissions of the single calls that would make the same changes. It also needs a part in the stack
+/// (<see cref="StackNameChecks"/>), which alone grants nothing.
 /// </summary>
 internal static class StackChecks
 {
@@ -33,7 +32,8 @@ internal static class StackChecks
         {
             return; // the leader refuses it
         }
-        IReadOnlyList<IStoreObject> members = ObjectsOf(caller.View, request.Name).Members;
+        StackNameChecks.Check(caller, Permission.Operate, request.Name);
+        IStoreObject[] members = [.. caller.ObjectsByStack[request.Name]];
         foreach (IStoreObject member in members)
         {
             RequireRemoval(caller, member);
@@ -57,7 +57,8 @@ internal static class StackChecks
             return null;
         }
         StackLimits.Check(request.Stack);
-        StackObjects cluster = ObjectsOf(caller.View, request.Stack.Name);
+        StackNameChecks.Check(caller, Permission.Operate, request.Stack.Name);
+        var cluster = new StackObjects(request.Stack.Name, caller.StackableObjects);
         foreach (ServiceSpec? spec in request.Stack.Services.Select(static s => s.Spec))
         {
             Service? stored = caller.View.ByName<Service>(spec?.Annotations?.Name ?? "");
@@ -111,22 +112,25 @@ internal static class StackChecks
                 RequestChecks.CreateSecret(caller, new() { Spec = secret.Spec });
                 break;
             case Config config:
-                caller.Require(Permission.Operate, config.Spec.Annotations, "a new config");
+                RequestChecks.CreateConfig(caller, new() { Spec = config.Spec });
                 break;
         }
         foreach (IStoreObject version in resolved.Versions)
         {
-            RequireRemoval(caller, version);
+            RequireChange(caller, version, "replacing", "Give yours another name, or ask an administrator");
         }
     }
 
-    private static void RequireRemoval(Caller caller, IStoreObject stored)
+    private static void RequireRemoval(Caller caller, IStoreObject stored) =>
+        RequireChange(caller, stored, "removing", "Remove your own objects one by one, or ask an administrator");
+
+    // The error does not name the object, which the caller may be unable to see.
+    private static void RequireChange(Caller caller, IStoreObject stored, string action, string remedy)
     {
         Permission needed = stored is Secret ? Permission.Secrets : Permission.Operate;
-        caller.Require(needed, StackObjects.AnnotationsOf(stored), $"a {StackObjects.KindOf(stored)} of the stack");
+        Annotations? annotations = StackObjects.AnnotationsOf(stored);
+        string stack = UserText.Short(StackLabels.StackOf(annotations) ?? "");
+        caller.Require(needed, annotations, $"{action} a {StackObjects.KindOf(stored)} of stack {stack}", remedy);
         RequestChecks.RequireOverlay(caller, (stored as Network)?.Spec);
     }
-
-    private static StackObjects ObjectsOf(IStoreView view, string stack) =>
-        new(stack, [.. view.List<Service>(), .. view.List<Network>(), .. view.List<Secret>(), .. view.List<Config>()]);
 }

@@ -57,6 +57,7 @@ internal sealed record UserRule(string Needs, Action<Caller, IMessage> Check)
             (string id, Annotations? wanted) = change(request);
             caller.Require<T>(permission, id);
             caller.Require(permission, wanted);
+            StackNameChecks.CheckLabel(caller, permission, wanted, ObjectAnnotations.Of(caller.View.Get<T>(id), caller.View));
         });
 
     /// <summary>Restricts the request to the caller's labels.</summary>

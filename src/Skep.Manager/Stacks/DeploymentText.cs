@@ -58,6 +58,11 @@ internal static class DeploymentText
         Message = MessageOf(stored),
     };
 
+    /// <summary>The error for a caller that may not interrupt the deployment of a stack.</summary>
+    public static string BlockedByOthers(string stack) =>
+        $"a deployment of services that you may not operate is in progress in stack {UserText.Short(stack)}: wait for it, or ask an "
+        + "administrator to replace it";
+
     /// <summary>Shortens a message to the size that a step stores, and to one line.</summary>
     public static string Cut(string message)
     {

@@ -125,16 +125,31 @@ internal sealed class StackPlanner
             _stack.Services.Count == 0,
             "services",
             "the stack has no services: add one or activate a profile, or remove the stack with swarmctl stack rm");
-        if (_result.Previous is { State: Deployment.Types.State.Running } running && !errors.AddIf(
-            !StoredDeployments.IsWithin(running, _request.AnyLabel),
-            "name",
-            "a deployment of services that you may not operate is in progress in this stack: wait for it, or choose another name",
-            StatusCode.PermissionDenied))
+        CheckOwnership(errors);
+        _result.Plan.Errors.Add(errors.All);
+    }
+
+    // Authorization has checked the name too, but another team's first deployment may have been committed since.
+    private void CheckOwnership(SpecErrors errors)
+    {
+        if (!StackOwnership.Admits(_objects.Members, _result.Previous, _request.AnyLabel))
+        {
+            errors.Add("name", StackOwnership.RefusalFor(_objects.Stack), StatusCode.PermissionDenied);
+            return;
+        }
+        if (_result.Previous is not { State: Deployment.Types.State.Running } running)
+        {
+            return;
+        }
+        if (StackOwnership.MayInterrupt(running, _objects.Members, _request.AnyLabel))
         {
             _result.Plan.Warnings.Add(
                 new SpecProblem { Message = $"deployment {running.Number} is in progress, and this one replaces it" });
         }
-        _result.Plan.Errors.Add(errors.All);
+        else
+        {
+            errors.Add("name", DeploymentText.BlockedByOthers(_objects.Stack), StatusCode.PermissionDenied);
+        }
     }
 
     // Returns whether the name is the stack's to use.

@@ -30,9 +30,10 @@ internal static class StackRemoval
         {
             throw StacksService.NotFound(request.Name);
         }
-        if (deployment is { State: Deployment.Types.State.Running } && !StoredDeployments.IsWithin(deployment, request.AnyLabel))
+        if (deployment is { State: Deployment.Types.State.Running }
+            && !StackOwnership.MayInterrupt(deployment, members, request.AnyLabel))
         {
-            throw Refusal.Denied("a deployment of services that you may not operate is in progress in this stack");
+            throw Refusal.Denied(DeploymentText.BlockedByOthers(request.Name));
         }
 
         // The deployment goes first, so that it creates no more services.

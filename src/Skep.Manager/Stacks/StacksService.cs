@@ -55,7 +55,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
 
         // The deployment is read first, so that the rows are at least as recent.
         StoredDeployment? deployment = store.Read(view => StoredDeployments.Find(view, request.Name));
-        deployment = deployment is not null && StoredDeployments.IsWithin(deployment, request.AnyLabel) ? deployment : null;
+        deployment = deployment is not null && StackOwnership.IsWithin(deployment, request.AnyLabel) ? deployment : null;
         List<ServiceDigest> services =
             why.Digest.Services(s => StoredDeployments.StackOf(s) == request.Name && scope.Allows(s.Spec.Annotations));
         if (deployment is null && services.Count == 0
@@ -73,17 +73,20 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         });
     }
 
-    public override Task<StackHistory> History(GetStackRequest request, ServerCallContext context) => Task.FromResult(store.Read(view =>
-        StoredDeployments.Find(view, request.Name) is { } latest && StoredDeployments.IsWithin(latest, request.AnyLabel)
-            ? DeploymentHistory.Of(view, latest)
-            : throw Refusal.NotFound($"stack {UserText.Short(request.Name)} has no recorded deployments")));
+    public override Task<StackHistory> History(GetStackRequest request, ServerCallContext context)
+    {
+        StackHistory history = store.Read(view => DeploymentHistory.VisibleTo(view, request.Name, request.AnyLabel));
+        return history.Deployments.Count > 0
+            ? Task.FromResult(history)
+            : throw Refusal.NotFound($"stack {UserText.Short(request.Name)} has no recorded deployments");
+    }
 
     public override Task<ListStacksResponse> List(ListStacksRequest request, ServerCallContext context)
     {
         var scope = new LabelScope(request.AnyLabel);
         IStoreLists all = store.CaptureLists();
         var deployments = StoredDeployments.Kind.All(all).Select(static d => d.Value)
-            .Where(d => StoredDeployments.IsWithin(d, request.AnyLabel)).ToDictionary(static d => d.Stack);
+            .Where(d => StackOwnership.IsWithin(d, request.AnyLabel)).ToDictionary(static d => d.Stack);
         ILookup<string?, ServiceDigest> services = why.Digest
             .Services(s => StoredDeployments.StackOf(s) is not null && scope.Allows(s.Spec.Annotations))
             .ToLookup(static s => StoredDeployments.StackOf(s.Service));

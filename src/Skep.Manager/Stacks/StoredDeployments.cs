@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
@@ -15,7 +13,7 @@ internal static class StoredDeployments
     private const int MaxTroubled = 100;
 
     /// <summary>The latest deployment of each stack, by <see cref="KeyOf"/>.</summary>
-    public static StoredKind<StoredDeployment> Kind { get; } = new("skep.deployment.v1", StoredDeployment.Parser);
+    public static StoredKind<StoredDeployment> Kind => SharedKinds.Deployments;
 
     /// <summary>The specs that steps have yet to apply, by <see cref="SpecKeyOf"/>.</summary>
     public static StoredKind<ServiceSpec> Specs { get; } = new("skep.deployment-spec.v1", ServiceSpec.Parser);
@@ -26,8 +24,7 @@ internal static class StoredDeployments
     /// <summary>The networks of removed stacks that stopping tasks still use, by the network's ID.</summary>
     public static StoredKind<Empty> LeavingNetworks { get; } = new("skep.leaving-network.v1", Empty.Parser);
 
-    // Names in the store are case-insensitive, but the values of labels are not.
-    public static string KeyOf(string stack) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(stack)));
+    public static string KeyOf(string stack) => SharedKinds.KeyOfStack(stack);
 
     public static string SpecKeyOf(StoredDeployment deployment, int step) => FormattableString.Invariant($"{deployment.Id}.{step}");
 
@@ -50,11 +47,6 @@ internal static class StoredDeployments
     }
 
     public static string? StackOf(IStoreObject stored) => Skep.Specs.StackLabels.StackOf(StackObjects.AnnotationsOf(stored));
-
-    /// <summary>Whether a caller with these labels may see, replace or remove a deployment.</summary>
-    public static bool IsWithin(StoredDeployment deployment, IReadOnlyCollection<string> anyLabel) =>
-        new LabelScope(anyLabel).Allows(new() { Labels = { deployment.Labels } })
-        || (deployment.AnyLabel.Count > 0 && deployment.AnyLabel.All(anyLabel.Contains));
 
     /// <summary>The state of each stack's latest deployment, by name.</summary>
     public static List<StackBrief> States(ClusterStore store) =>

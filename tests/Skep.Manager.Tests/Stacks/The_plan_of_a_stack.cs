@@ -228,7 +228,9 @@ public sealed class The_plan_of_a_stack
         Assert.Equal(StatusCode.NotFound, Assert.Throws<RpcException>(() => _cluster.Get(Shop.Name, "team=a")).StatusCode);
         Assert.Empty(_cluster.List("team=a"));
         _cluster.Finish();
-        Assert.Equal(["Create a"], _cluster.Start(request).Plan.Actions());
+        _cluster.Succeed(Stack("a")); // only a user with a role for the stack can let another team in
+        request.Stack.Services[0].Spec.Task.Container.Image = "app:2";
+        Assert.Equal(["Update a"], _cluster.Start(request).Plan.Actions());
         _cluster.Finish();
         GetStackResponse ofB = _cluster.Get(Shop.Name, "team=b");
         Assert.Equal(("shop_b", null), (Assert.Single(ofB.Services).Name, ofB.Deployment));

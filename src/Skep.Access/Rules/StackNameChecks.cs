@@ -1,0 +1,40 @@
+using Docker.Swarmkit.V1;
+using Skep.Specs;
+using Skep.Specs.Stacks;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Access.Rules;
+
+/// <summary>Applies <see cref="StackOwnership"/> to each way into a stack: a call on the stack, and an object with its label.</summary>
+internal static class StackNameChecks
+{
+    /// <summary>Checks the labels of a service, network, secret or config. One that stays in its stack has its part already.</summary>
+    /// <param name="permission">What the caller needs for an object of this kind.</param>
+    /// <param name="stored">The labels that the object has now; null for a new one.</param>
+    public static void CheckLabel(Caller caller, Permission permission, Annotations? wanted, Annotations? stored = null)
+    {
+        if (StackLabels.StackOf(wanted) is { } stack && stack != StackLabels.StackOf(stored))
+        {
+            Check(caller, permission, stack);
+        }
+    }
+
+    /// <summary>Requires that a stack is free, or that the caller has a part in it by the operator role or by a permission.</summary>
+    public static void Check(Caller caller, Permission permission, string stack)
+    {
+        if (stack.Length == 0 || caller.Has(Permission.Operate) || caller.Has(permission))
+        {
+            return;
+        }
+        string[] labels = [.. caller.RequireSomewhere(permission), .. OperatedLabels(caller)];
+        StoredDeployment? latest = SharedKinds.Deployments.Find(caller.View, SharedKinds.KeyOfStack(stack));
+        if (!StackOwnership.Admits(caller.ObjectsByStack[stack], latest, labels))
+        {
+            throw Refusal.Denied(StackOwnership.RefusalFor(stack));
+        }
+    }
+
+    private static IEnumerable<string> OperatedLabels(Caller caller) =>
+        caller.Person.Grants.Where(Permission.Operate.IsIn).Select(static grant => grant.Label);
+}

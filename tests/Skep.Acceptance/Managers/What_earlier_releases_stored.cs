@@ -1,9 +1,10 @@
 using System.Text;
 using System.Text.Json;
 using Grpc.Net.Client;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Streams;
+using Skep.Acceptance.Upgrades;
 using Skep.Coordination.Client;
+using Skep.TestEngine;
 
 namespace Skep.Acceptance.Managers;
 
@@ -18,17 +19,19 @@ public sealed class What_earlier_releases_stored
 
     public static readonly MatrixTheoryData<string, int> ReleasesNowAndLater = new(Releases.Select(static row => row.Data), [0, 400]);
 
+    public static readonly TheoryData<string> ReleasesWithStacks =
+        [.. Releases.Select(static row => row.Data).Where(HasStacks)];
+
     [Theory]
     [MemberData(nameof(ReleasesNowAndLater))]
     public async Task A_state_directory_opens_with_all_that_was_in_it(string release, int daysAhead)
     {
         Programs.Need();
-        string server = $"127.0.0.1:{SkepCluster.FreePort()}";
+        string server = $"127.0.0.1:{Ports.Free()}";
+        await using var webhook = new StoredWebhook();
         await using var c = new SkepCluster { Program = ReadablePrograms.Swarmd, ClockOffsetDays = daysAhead };
-        (await Shell.RunAsync("tar", ["-xzf", Kept(release, "state.tar.gz"), "-C", c.Directory])).Ok.ToString();
-        Directory.Move(Path.Combine(c.Directory, "state"), Path.Combine(c.Directory, "node-1"));
-        await c.FoundAsync(["--coordination", server, .. Brokers.Flags()]);
-        await HasAllAsync(c, release);
+        await OpenStateAsync(c, release, ["--coordination", server, .. ConsoleFlags(), .. Brokers.Flags()]);
+        await HasAllAsync(c, release, webhook);
 
         await using CoordinationClient client = await CoordinationClient.ConnectAsync(server, TestContext.Current.CancellationToken);
         Assert.Equal("three", Encoding.UTF8.GetString((await client.GetDataAsync("/app")).Data.Span));
@@ -39,17 +42,54 @@ public sealed class What_earlier_releases_stored
             await HasRecordsAsync(c, release);
             await PipelineContinuesAsync(c, release);
         }
+        if (HasStacks(release))
+        {
+            // Unlike a backup, the directory has the latest store format.
+            Said status = await c.CtlAsync("cluster", "status");
+            Assert.Contains("node-1", status.Output, StringComparison.Ordinal);
+            Assert.DoesNotContain("finalize-upgrade", status.Output, StringComparison.Ordinal);
+            await HasCompactedAndTransactionalRecordsAsync(c, release);
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithStacks))]
+    public async Task A_stack_runs_with_its_image_its_secret_and_the_backup_of_its_volume(string release)
+    {
+        await using var webhook = new StoredWebhook();
+        await using DockerEngine engine = await DockerEngine.StartAsync("unshare", "--net");
+        await using var c = new SkepCluster();
+        await OpenStateAsync(c, release, ["--engine-addr", "unix://" + engine.Socket, .. Brokers.Flags()]);
+        await c.ReadyAsync(1);
+
+        Assert.StartsWith(
+            "Plan for stack wiki: no changes\n",
+            await c.OkAsync("stack", "deploy", "--resolve-image", "never", "-c", Kept(release, "compose.yaml")),
+            StringComparison.Ordinal);
+        await c.OkAsync(
+            "volume", "restore", "wiki_files", "--replace", "--input", Kept(release, "volume-backup"),
+            "--passphrase-file", Kept(release, "passphrase"));
+        await c.OkAsync("service", "scale", "wiki_store=1");
+        await c.RunsAsync("wiki_store", 1);
+
+        Assert.Equal(
+            "from the image\nfrom the secret\nfrom the volume\n",
+            await c.OkAsync("exec", "wiki_store", "/busybox", "cat", "/page", "/run/secrets/key", "/files/note"));
     }
 
     [Theory]
     [MemberData(nameof(ReleasesNowAndLater))]
     public async Task A_backup_is_restored_with_all_that_was_in_it(string release, int daysAhead)
     {
-        string server = $"127.0.0.1:{SkepCluster.FreePort()}";
+        string server = $"127.0.0.1:{Ports.Free()}";
+        await using var webhook = new StoredWebhook();
         await using var c = new SkepCluster { ClockOffsetDays = daysAhead };
         await c.FoundAsync(
-            "--restore", Kept(release, "backup"), "--restore-passphrase-file", Kept(release, "passphrase"), "--coordination", server);
-        await HasAllAsync(c, release);
+        [
+            "--restore", Kept(release, "backup"), "--restore-passphrase-file", Kept(release, "passphrase"),
+            "--coordination", server, .. ConsoleFlags(),
+        ]);
+        await HasAllAsync(c, release, webhook);
 
         // Fencing tokens come from the clock, also where the backup has no zxid.
         await using CoordinationClient client = await CoordinationClient.ConnectAsync(server, TestContext.Current.CancellationToken);
@@ -83,7 +123,20 @@ public sealed class What_earlier_releases_stored
     // Streams, users, shares and pipelines came with the same release.
     private static bool HasStreams(string release) => Version.Parse(release) >= new Version(0, 2, 0);
 
-    private static async Task HasAllAsync(SkepCluster c, string release)
+    // So did stacks, images, routes, scheduled jobs, tokens, alerts, compaction and transactions.
+    private static bool HasStacks(string release) => Version.Parse(release) >= new Version(0, 3, 0);
+
+    private static string[] ConsoleFlags() => ["--console", $"127.0.0.1:{Ports.Free()}"];
+
+    private static async Task OpenStateAsync(SkepCluster c, string release, string[] flags)
+    {
+        Said tar = await Shell.RunAsync("tar", ["-xzf", Kept(release, "state.tar.gz"), "-C", c.Directory]);
+        Assert.True(tar.Exit == 0, tar.Errors);
+        Directory.Move(Path.Combine(c.Directory, "state"), Path.Combine(c.Directory, "node-1"));
+        await c.FoundAsync(flags);
+    }
+
+    private static async Task HasAllAsync(SkepCluster c, string release, StoredWebhook webhook)
     {
         Assert.Matches(@"web +redis:3\.0\.5 +0/0", await c.OkAsync("service", "ls"));
         Assert.Contains("settings", await c.OkAsync("config", "ls"), StringComparison.Ordinal);
@@ -100,6 +153,47 @@ public sealed class What_earlier_releases_stored
         Assert.Matches("billing +read +topic orders", await c.OkAsync("streams", "rights"));
         Assert.Contains("closed", await c.OkAsync("streams", "access"), StringComparison.Ordinal);
         Assert.Matches("visitors +visits +distinct +1s +visitors", await c.OkAsync("pipeline", "ls"));
+        if (HasStacks(release))
+        {
+            await HasStackAndJobAsync(c, release);
+            await TokenIsAcceptedAsync(c, release);
+            await c.OkAsync("alert", "test", "ops");
+            await webhook.GetsSignedMessageAsync(File.ReadLines(Kept(release, "webhook-secret")).First());
+        }
+    }
+
+    private static async Task HasStackAndJobAsync(SkepCluster c, string release)
+    {
+        Assert.Matches(
+            "(?ms)^2 .*succeeded.*update service wiki_web.*^1 .*succeeded.*create service wiki_web",
+            await c.OkAsync("stack", "history", "wiki"));
+        Assert.Matches(
+            @"(?ms)^2 .*EDITION=1 \S+ EDITION=2.*^1 ", await c.OkAsync("service", "revisions", "wiki_web", "--values"));
+        Assert.Matches("wiki +1 ", await c.OkAsync("image", "ls"));
+        Assert.Matches("wiki_files +node-1", await c.OkAsync("volume", "ls"));
+        Assert.Matches(@"wiki\.localhost.*wiki_web", await c.OkAsync("route", "ls"));
+        Assert.Equal(await File.ReadAllTextAsync(Kept(release, "route-ca.crt")), await c.OkAsync("route", "ca"));
+        Assert.Matches(@"(?s)0 3 \* \* \*.*Europe/Berlin", await c.OkAsync("service", "inspect", "nightly"));
+    }
+
+    // The token expires ten years after the release.
+    private static async Task TokenIsAcceptedAsync(SkepCluster c, string release)
+    {
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{c.Manager.Flag("--console")}") };
+        http.DefaultRequestHeaders.Authorization = new("Bearer", File.ReadLines(Kept(release, "token")).First());
+        using var request = new StringContent("{}", Encoding.UTF8, "application/json");
+        using HttpResponseMessage response = await http.PostAsync("/api/v1/Stacks/List", request);
+
+        Assert.Contains("\"wiki\"", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    private static async Task HasCompactedAndTransactionalRecordsAsync(SkepCluster c, string release)
+    {
+        async Task<string> RunAsync(params string[] arguments) =>
+            (await StreamsAsync(c, release, "admin", null, arguments)).Ok;
+
+        Assert.Equal("wax:2\nhoney:3\npollen:4\n", await RunAsync("consume", "prices", "--key-separator", ":"));
+        Assert.Equal("committed 1\ncommitted 2\n", await RunAsync("consume", "payments"));
     }
 
     private static async Task UserIsKeptAndReplacedAsync(SkepCluster c, string release)
@@ -154,5 +248,5 @@ public sealed class What_earlier_releases_stored
     private static Task<Said> StreamsAsync(SkepCluster c, string release, string user, string? input, params string[] arguments) =>
         Brokers.CtlAsync(c, input, [.. arguments, "--user", user, "--password-file", Kept(release, "passphrase")]);
 
-    private static string Kept(params string[] path) => Path.Combine([Programs.Repository, "tests/Skep.Acceptance/Released", .. path]);
+    private static string Kept(params string[] path) => Path.Combine([Repository.Root, "tests/Skep.Acceptance/Released", .. path]);
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
+using Skep.Bench.Shared;
 using Skep.DataPlane.Balancing.Configuration;
 using Skep.DataPlane.Balancing.Flows;
 using Skep.DataPlane.Balancing.Neighbors;
@@ -48,11 +49,12 @@ internal static class HandOverBench
         }
         BalancerCounters asked = sides[1].Worker.Counters;
         Console.WriteLine(
-            $"return packet at the owning worker {Median(direct):F0} ns; handed over {Median(handed):F0} ns for both on one "
+            $"return packet at the owning worker {Machine.Median(direct):F0} ns; "
+            + $"handed over {Machine.Median(handed):F0} ns for both on one "
             + "core, a core's time for 64-byte frames");
         Console.WriteLine(
-            $"handed from core to core {1000 / Median(between):F2} Mpps; {asked.HandedOver:N0} handed over, "
-            + $"{asked.Dropped(DropReason.PeerFull)} lost; load {File.ReadAllText("/proc/loadavg").Split(' ')[0]}");
+            $"handed from core to core {1000 / Machine.Median(between):F2} Mpps; {asked.HandedOver:N0} handed over, "
+            + $"{asked.Dropped(DropReason.PeerFull)} lost; load {Machine.Load}");
         Array.ForEach(sides, static s => s.Dispose());
     }
 
@@ -197,6 +199,4 @@ internal static class HandOverBench
         BinaryPrimitives.WriteUInt16BigEndian(ip[22..], destinationPort);
         return frame;
     }
-
-    private static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Skep.Bench.Shared;
 using Skep.DataPlane.Balancing.Configuration;
 using Skep.DataPlane.Native;
 
@@ -37,7 +38,7 @@ internal static class PauseBench
         rig.Open();
         rig.Run(5_000_000);
         var waits = new Waits();
-        string before = Machine(core, lasting / 2, mpps);
+        string before = Baseline(core, lasting / 2, mpps);
         Action burst = () => rig.RunBurst();
         int collections = GC.CollectionCount(0);
         TimeSpan paused = GC.GetTotalPauseDuration();
@@ -47,7 +48,7 @@ internal static class PauseBench
         Console.WriteLine(
             $"{waits.Bursts * Burst / 1e6:F0} M packets in {lasting.TotalSeconds:F0} s at {mpps} Mpps, 100 000 flows, sketches; "
             + $"{GC.CollectionCount(0) - collections} collections, {(GC.GetTotalPauseDuration() - paused).TotalMilliseconds:F1} ms "
-            + $"paused in all; load {File.ReadAllText("/proc/loadavg").Split(' ')[0]}");
+            + $"paused in all; load {Machine.Load}");
         if (waits.LateTicks > Stopwatch.Frequency / 10)
         {
             Console.WriteLine(
@@ -55,11 +56,12 @@ internal static class PauseBench
                 + "delays are meaningless");
         }
         Console.WriteLine($"packet delay: {waits.Tell()}");
-        Console.WriteLine($"the machine alone, a loop in C that touches memory: {before}; afterwards {Machine(core, lasting / 2, mpps)}");
+        string after = Baseline(core, lasting / 2, mpps);
+        Console.WriteLine($"the machine alone, a loop in C that touches memory: {before}; afterwards {after}");
         Console.WriteLine($"allocated by the worker while measuring: {allocated} bytes");
     }
 
-    private static string Machine(int core, TimeSpan lasting, double mpps)
+    private static string Baseline(int core, TimeSpan lasting, double mpps)
     {
         string program = Path.Combine(Path.GetTempPath(), $"skep-stalls-{Environment.ProcessId}");
         try

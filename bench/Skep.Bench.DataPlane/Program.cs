@@ -1,18 +1,27 @@
-// Measures packets per second on one core (parsing, flow table, Maglev, rewriting) with 64-byte frames between memory ports. The time
-// includes the generator and the ports, whose cost is also printed separately.
-// usage: Skep.Bench.DataPlane [runs] [million packets per run] [case filter]
-//   dpdk [pairs] [seconds] [case filter]  the DPDK port compared with testpmd
-//   pauses [seconds] [Mpps]               packet delay at a fixed rate, 10 Mpps by default
-//   scaling                               one worker compared with two
-//   handover                              the cost of a handoff between workers
-//   plot FILE                             Mpps by burst size
-//   tcp [rounds] [seconds]                real TCP, compared with HAProxy and nftables
-//   parts                                 checksums and the deny list
 using System.Globalization;
 using Skep.Bench.DataPlane;
 using Skep.Bench.DataPlane.Dpdk;
 using Skep.Bench.DataPlane.Tcp;
+using Skep.Bench.Shared;
 using Skep.DataPlane.Balancing.Configuration;
+
+const string Help = """
+    Measures packets per second on one core (parsing, flow table, Maglev, rewriting) with 64-byte frames between
+    memory ports. The time includes the generator and the ports, whose cost is also printed separately.
+    usage: Skep.Bench.DataPlane [runs] [million packets per run] [case filter]
+      dpdk [pairs] [seconds] [case filter]  the DPDK port compared with testpmd
+      pauses [seconds] [Mpps]               packet delay at a fixed rate, 10 Mpps by default
+      scaling                               one worker compared with two
+      handover                              the cost of a handoff between workers
+      plot FILE                             Mpps by burst size
+      tcp [rounds] [seconds]                real TCP, compared with HAProxy and nftables
+      parts                                 checksums and the deny list
+    """;
+if (args.Contains("--help") || args.Contains("-h"))
+{
+    Console.WriteLine(Help);
+    return 0;
+}
 
 CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 if (args is ["tcp", ..])
@@ -61,7 +70,7 @@ cases = [.. cases.Where(c => c.Mode is null || args.Length < 3 || c.Name.Contain
 
 Console.WriteLine(
     $"one core of {Environment.ProcessorCount}; 64-byte frames, bursts of 32, 16 backends, table of 65,537; load "
-    + $"{File.ReadAllText("/proc/loadavg").Split(' ')[0]}; medians of {runs} runs of {packets / 1_000_000} M packets, interleaved");
+    + $"{Machine.Load}; medians of {runs} runs of {packets / 1_000_000} M packets, interleaved");
 var rigs = cases.Select(c => new BenchRig(c, new MemoryWire(c.Burst))).ToList();
 foreach (BenchRig rig in rigs)
 {

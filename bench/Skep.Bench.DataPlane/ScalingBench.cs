@@ -1,3 +1,4 @@
+using Skep.Bench.Shared;
 using Skep.DataPlane.Balancing.Configuration;
 using Skep.DataPlane.Native;
 
@@ -25,10 +26,11 @@ internal static class ScalingBench
             ones.Add(Together(rigs[..1]));
             twos.Add(Together(rigs));
         }
-        double one = Median(ones), two = Median(twos), ratio = Median([.. ones.Zip(twos, static (a, b) => b / a)]);
+        double one = Machine.Median(ones), two = Machine.Median(twos);
+        double ratio = Machine.Median(ones.Zip(twos, static (a, b) => b / a));
         Console.WriteLine(
             $"one worker {one:F2} Mpps, two {two:F2}: {ratio:F2}x; medians of {Rounds} "
-            + $"rounds; {Environment.ProcessorCount} cores, load {File.ReadAllText("/proc/loadavg").Split(' ')[0]}");
+            + $"rounds; {Environment.ProcessorCount} cores, load {Machine.Load}");
         Array.ForEach(rigs, static r => r.Dispose());
     }
 
@@ -44,6 +46,4 @@ internal static class ScalingBench
         Array.ForEach(threads, static t => t.Join());
         return mpps.Sum();
     }
-
-    private static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);
 }

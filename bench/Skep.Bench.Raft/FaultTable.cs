@@ -16,7 +16,7 @@ internal static class FaultTable
     public static async Task RunAsync(string parent, int kills)
     {
         Console.WriteLine(
-            $"members as processes, kill -9, mTLS, fdatasync before every acknowledgement; load {Loopback.Load} at start");
+            $"members as processes, kill -9, mTLS, fdatasync before every acknowledgement; load {Machine.Load} at start");
         Console.WriteLine($"{"n",3} {"f killed",9} {"writes",8} {"linearizable reads",19}");
         foreach (int members in (int[])[3, 5])
         {

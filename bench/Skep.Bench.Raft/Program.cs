@@ -1,13 +1,22 @@
-// Benchmarks a Raft group of separate processes on the loopback, with logs on a real disk and mTLS. The client is another process with
-// one pipelined TLS stream to the leader. SKEP_BENCH_FOLDER selects a directory on the disk to measure.
-//   rate [members] [rounds] [seconds] [in flight]    commands per second, with 1, 64 and 512 in flight by default
-//   peers [members] [rounds] [seconds] [in flight]   the same, compared with etcd and ZooKeeper (apt-get install etcd-server zookeeper)
-//   faults [kills]                                   availability with f of n members killed, and failover time
-//   restart [MiB]                                    time to open and replay a log without a snapshot
-//   snapshot                                         the longest write stall while members snapshot 500,000 objects
-//   soak [minutes]                                   memory under load
-// usage: Skep.Bench.Raft [rate | peers | faults | restart | snapshot | soak] [numbers]
 using Skep.Bench.Raft;
+
+const string Help = """
+    Benchmarks a Raft group of separate processes on the loopback, with logs on a real disk and mTLS. The client is
+    another process with one pipelined TLS stream to the leader. SKEP_BENCH_FOLDER selects a directory on the disk
+    to measure.
+    usage: Skep.Bench.Raft [rate | peers | faults | restart | snapshot | soak] [numbers]
+      rate [members] [rounds] [seconds] [in flight]    commands per second, with 1, 64 and 512 in flight by default
+      peers [members] [rounds] [seconds] [in flight]   the same, compared with etcd and ZooKeeper (apt-get install etcd-server zookeeper)
+      faults [kills]                                   availability with f of n members killed, and failover time
+      restart [MiB]                                    time to open and replay a log without a snapshot
+      snapshot                                         the longest write stall while members snapshot 500,000 objects
+      soak [minutes]                                   memory under load
+    """;
+if (args.Contains("--help") || args.Contains("-h"))
+{
+    Console.WriteLine(Help);
+    return 0;
+}
 
 if (args is ["member", var directory, var id, var machine, .. var ports])
 {

@@ -28,7 +28,7 @@ internal static class RateTable
         Console.WriteLine(
             $"{members} members as processes on the loopback, a sync before every acknowledgement, commands of {Pipe.CommandSizeBytes} "
             + "bytes, the client a process of its own; "
-            + $"ours with mTLS throughout; medians of {rounds} rounds of {seconds} s; load {Loopback.Load} at start");
+            + $"ours with mTLS throughout; medians of {rounds} rounds of {seconds} s; load {Machine.Load} at start");
         foreach (Contender contender in contenders)
         {
             foreach (int outstanding in all)
@@ -67,21 +67,22 @@ internal static class RateTable
             foreach (Contender contender in contenders)
             {
                 List<ClientRun> its = runs[(contender, outstanding)];
-                double ratio = Median(its.Zip(runs[(ours, outstanding)], static (i, o) => o.PerSecond / i.PerSecond));
+                double ratio = Machine.Median(its.Zip(runs[(ours, outstanding)], static (i, o) => o.PerSecond / i.PerSecond));
                 Console.WriteLine(
-                    $"{outstanding,11}  {contender.Name,-10} {Median(its.Select(static r => r.PerSecond)),11:N0} "
-                    + $"{Median(its.Select(static r => r.Percentile(0.5))),8:0.00} "
-                    + $"{Median(its.Select(static r => r.Percentile(0.99))),8:0.00} "
-                    + $"{Median(its.Select(static r => r.CpuMicroseconds)),17:0.0} {(contender == ours ? "" : $"{ratio:0.0}x"),9}");
+                    $"{outstanding,11}  {contender.Name,-10} {Machine.Median(its.Select(static r => r.PerSecond)),11:N0} "
+                    + $"{Machine.Median(its.Select(static r => r.Percentile(0.5))),8:0.00} "
+                    + $"{Machine.Median(its.Select(static r => r.Percentile(0.99))),8:0.00} "
+                    + $"{Machine.Median(its.Select(static r => r.CpuMicroseconds)),17:0.0} "
+                    + $"{(contender == ours ? "" : $"{ratio:0.0}x"),9}");
             }
 
             // Bytes written to disk, including segment preallocation.
             Console.WriteLine(
-                $"{"",11}  ours: {Median(ofDisks[outstanding].Select(static d => d.Commands)):0.0} commands per sync, "
-                + $"{Median(ofDisks[outstanding].Select(static d => d.Bytes)):N0} bytes written");
+                $"{"",11}  ours: {Machine.Median(ofDisks[outstanding].Select(static d => d.Commands)):0.0} commands per sync, "
+                + $"{Machine.Median(ofDisks[outstanding].Select(static d => d.Bytes)):N0} bytes written");
         }
 
-        Console.WriteLine($"load {Loopback.Load} at end");
+        Console.WriteLine($"load {Machine.Load} at end");
     }
 
     private static (long Syncs, long Bytes) Disks(Ours ours, int members)
@@ -89,12 +90,6 @@ internal static class RateTable
         // Members report four times per second.
         Thread.Sleep(300);
         return (Enumerable.Range(1, members).Sum(
-            m => MemberFigures.Read(ours.Processes.Directory, m).Syncs), ours.Processes.Ids.Sum(Loopback.WrittenBytes));
-    }
-
-    private static double Median(IEnumerable<double> values)
-    {
-        double[] sorted = [.. values.Order()];
-        return sorted[sorted.Length / 2];
+            m => MemberFigures.Read(ours.Processes.Directory, m).Syncs), ours.Processes.Ids.Sum(Machine.WrittenBytes));
     }
 }

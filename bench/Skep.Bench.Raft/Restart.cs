@@ -12,7 +12,7 @@ internal static class Restart
     public static async Task RunAsync(string parent, int sizeMiB)
     {
         Console.WriteLine(
-            $"a group of one with a log of {sizeMiB} MiB and no snapshot, in the page cache; load {Loopback.Load} at start");
+            $"a group of one with a log of {sizeMiB} MiB and no snapshot, in the page cache; load {Machine.Load} at start");
         foreach (int commandBytes in (int[])[1024, 128])
         {
             string directory = Path.Combine(parent, $"skep-bench-restart-{Environment.ProcessId}");
@@ -22,7 +22,7 @@ internal static class Restart
                 await WriteAsync(directory, commandBytes, count);
                 GC.Collect();
                 var applied = new Counter();
-                double cpu = Loopback.CpuSeconds(Environment.ProcessId);
+                double cpu = Machine.CpuSeconds(Environment.ProcessId);
                 long began = Stopwatch.GetTimestamp();
                 await using RaftHost host = await OpenAsync(directory);
                 double opened = Stopwatch.GetElapsedTime(began).TotalSeconds;
@@ -33,7 +33,7 @@ internal static class Restart
                 Console.WriteLine(
                     $"commands of {commandBytes,4} bytes, {count,9:N0} of them: log opened after {opened:0.00} s, group open after "
                     + $"{taken:0.00} s, {applied.Count:N0} applied after {done:0.00} s, "
-                    + $"{Loopback.CpuSeconds(Environment.ProcessId) - cpu:0.0} s of CPU time");
+                    + $"{Machine.CpuSeconds(Environment.ProcessId) - cpu:0.0} s of CPU time");
             }
             finally
             {

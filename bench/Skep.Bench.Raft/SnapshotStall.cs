@@ -14,7 +14,7 @@ internal static class SnapshotStall
         await using var ours = new Ours(parent, Members, "objects");
         Console.WriteLine(
             $"{Members} members with {ObjectTable.Objects:N0} objects each, {Outstanding} commands outstanding, a snapshot after "
-            + $"{MemberProcess.SnapshotEveryEntries:N0} entries at all members at once; load {Loopback.Load} at start");
+            + $"{MemberProcess.SnapshotEveryEntries:N0} entries at all members at once; load {Machine.Load} at start");
         await ClientRun.RunAsync(ours, 512, static (count, _) => count < ObjectTable.Objects + 50_000);
         ClientRun calm = await ClientRun.RunAsync(ours, Outstanding, Window.TotalSeconds);
         var began = new TaskCompletionSource();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Bench.Shared;
 using Skep.DataPlane.Native;
 using Skep.DataPlane.Packets;
 using Skep.DataPlane.Ports.Dpdk;
@@ -39,7 +40,7 @@ internal static class DpdkBench
         int core = Environment.ProcessorCount - 1;
         Console.WriteLine(
             $"{DpdkEal.Version}, .NET {Environment.Version}; core {core} of {Environment.ProcessorCount}; load "
-            + $"{File.ReadAllText("/proc/loadavg").Split(' ')[0]}; "
+            + $"{Machine.Load}; "
                 + $"{(hugePages ? "huge pages" : "no huge pages (--no-huge)")}; 64-byte packets; medians of {pairs} interleaved pairs "
                 + $"of {lasting.TotalSeconds} s");
         using var testpmd = new Testpmd(core, hugePages);
@@ -49,11 +50,11 @@ internal static class DpdkBench
         {
             (List<double> ours, List<double> theirs, long allocated) = Measure(what, testpmd, core, pairs, lasting);
             List<double> ratios = [.. ours.Zip(theirs, static (a, b) => a / b).Order()];
-            double ratio = Median(ratios);
-            best = Math.Max(best, Median(ours));
+            double ratio = Machine.Median(ratios);
+            best = Math.Max(best, Machine.Median(ours));
             Console.WriteLine(
-                $"{what.Name,-30} {Median(ours),7:F1} {Median(theirs),8:F1} {ratio,6:F3} {ratios[0],6:F2} {ratios[^1],6:F2} "
-                + $"{allocated,6}");
+                $"{what.Name,-30} {Machine.Median(ours),7:F1} {Machine.Median(theirs),8:F1} {ratio,6:F3} "
+                + $"{ratios[0],6:F2} {ratios[^1],6:F2} {allocated,6}");
         }
         var balancing = new Thread(() =>
         {
@@ -62,9 +63,7 @@ internal static class DpdkBench
         });
         balancing.Start();
         balancing.Join();
-        Console.WriteLine(
-            $"best case {best:F1} Mpps; load "
-            + $"{File.ReadAllText("/proc/loadavg").Split(' ')[0]}");
+        Console.WriteLine($"best case {best:F1} Mpps; load {Machine.Load}");
         return 0;
     }
 
@@ -133,6 +132,4 @@ internal static class DpdkBench
         rig.Fill(BenchFrames.Udp(64));
         return rig;
     }
-
-    private static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);
 }

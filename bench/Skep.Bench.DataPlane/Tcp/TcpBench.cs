@@ -1,4 +1,5 @@
 using System.Globalization;
+using Skep.Bench.Shared;
 
 namespace Skep.Bench.DataPlane.Tcp;
 
@@ -14,7 +15,7 @@ internal static class TcpBench
     {
         Console.WriteLine(
             $"{Environment.ProcessorCount} cores for all of it, client, balancer and {Net.Backends} backends; load before "
-            + $"{File.ReadAllText("/proc/loadavg").Split(' ')[0]}; medians of {rounds} rounds of {seconds} s");
+            + $"{Machine.Load}; medians of {rounds} rounds of {seconds} s");
         var samples = Load.All.SelectMany(l => Subject.Names.Select(s => (l.Name, Subject: s))).ToDictionary(
             k => k, _ => new List<Sample>());
         for (int round = 0; round < rounds; round++)

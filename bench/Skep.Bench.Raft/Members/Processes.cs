@@ -31,7 +31,7 @@ internal sealed class Processes : IAsyncDisposable
     /// <summary>The process IDs of the running members.</summary>
     public IEnumerable<int> Ids => _processes.Where(static p => p is not null).Select(static p => p!.Id);
 
-    public double CpuSeconds => _processes.Sum(static p => p is null ? 0 : Loopback.CpuSeconds(p.Id));
+    public double CpuSeconds => _processes.Sum(static p => p is null ? 0 : Machine.CpuSeconds(p.Id));
 
     public void Start(int member) =>
         _processes[member] = Process.Start(

@@ -6,6 +6,7 @@ x-app: &app
   init: true
   read_only: true
   cap_drop: [ALL]
+  networks: [back]
   secrets: [db-password]
   depends_on:
     migrate: { condition: service_completed_successfully }
@@ -14,6 +15,7 @@ services:
   web:
     <<: *app
     command: waitress-serve --port 8080 --threads 16 --max-request-body-size 1024 web:app
+    networks: [front, back]
     labels:
       skep.route: ${SHOP_HOST:-shop.localhost}:8080
       skep.uses: streams
@@ -52,12 +54,17 @@ services:
     image: postgres:15
     environment:
       POSTGRES_PASSWORD_FILE: /run/secrets/db-password
+    networks: [back]
     secrets: [db-password]
     volumes: [data:/var/lib/postgresql/data]
     healthcheck:
       test: [CMD, pg_isready, -h, 127.0.0.1, -U, postgres]
       interval: 3s
       start_period: 1m
+
+networks:
+  front:
+  back: { internal: true } # no route to the internet or to the host
 
 secrets:
   db-password: { file: ./db-password.txt }

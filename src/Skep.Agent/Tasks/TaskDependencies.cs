@@ -18,6 +18,10 @@ internal sealed class TaskDependencies(AssignedObjects objects, SwarmTask task, 
 
     public ITaskNetwork? Network { get; init; }
 
+    public Func<string, Task> OnMismatch { get; init; } = static _ => Task.CompletedTask;
+
+    public Task ReportMismatchAsync(string mismatch) => OnMismatch(mismatch);
+
     public ReadOnlyMemory<byte> GetSecret(SecretReference reference)
     {
         Secret secret = Secret(reference.SecretId, reference.SecretName);

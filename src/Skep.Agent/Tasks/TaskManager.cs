@@ -27,6 +27,10 @@ internal sealed class TaskManager : IDisposable
     private readonly Task _running;
     private SwarmTask _task;
     private Task? _release;
+    private string _portProblem = "";
+    private string _mismatch = "";
+
+    // The error of a running task whose runtime responds: the two above.
     private string _note = "";
     private bool _updated;
     private CancellationTokenSource? _step;
@@ -97,32 +101,18 @@ internal sealed class TaskManager : IDisposable
         }
     }
 
-    /// <summary>
-    /// Adds information to a running task's status, for example that a port could not be opened; an empty text removes it.
-    /// </summary>
-    public async ValueTask NoteAsync(string note)
+    /// <summary>Shows in a running task's status that a port could not be opened; an empty text removes it.</summary>
+    public ValueTask NotePortProblemAsync(string problem)
     {
-        TaskStatus status;
-        lock (_gate)
-        {
-            if (_note == note)
-            {
-                return;
-            }
+        Volatile.Write(ref _portProblem, problem);
+        return ShowNotesAsync();
+    }
 
-            _note = note;
-            if (_task.Status.State != TaskState.Running)
-            {
-                return;
-            }
-
-            status = _task.Status.Clone();
-            status.Err = note;
-            status.Timestamp = Timestamp.FromDateTimeOffset(_time.GetUtcNow());
-            SetStatus(status);
-        }
-
-        await _moved(this, status);
+    /// <inheritdoc cref="ITaskDependencies.ReportMismatchAsync"/>
+    public ValueTask NoteMismatchAsync(string mismatch)
+    {
+        Volatile.Write(ref _mismatch, mismatch);
+        return ShowNotesAsync();
     }
 
     /// <summary>Stops managing the task, which continues to run.</summary>
@@ -179,6 +169,32 @@ internal sealed class TaskManager : IDisposable
         (SwarmTask? x, SwarmTask? y) = (a.Clone(), b.Clone());
         (x.Status, y.Status, x.Meta, y.Meta) = (null, null, null, null);
         return x.Equals(y);
+    }
+
+    private async ValueTask ShowNotesAsync()
+    {
+        TaskStatus status;
+        lock (_gate)
+        {
+            string note = string.Join("; ", ((string[])[_portProblem, _mismatch]).Where(static text => text.Length > 0));
+            if (_note == note)
+            {
+                return;
+            }
+
+            _note = note;
+            if (_task.Status.State != TaskState.Running)
+            {
+                return;
+            }
+
+            status = _task.Status.Clone();
+            status.Err = note;
+            status.Timestamp = Timestamp.FromDateTimeOffset(_time.GetUtcNow());
+            SetStatus(status);
+        }
+
+        await _moved(this, status);
     }
 
     private async Task RetryAsync(Func<CancellationToken, Task> remove, CancellationToken ct)

@@ -217,6 +217,7 @@ internal sealed class Worker : IAsyncDisposable
             {
                 Display = Displays.OpenFor(expanded),
                 Network = endpoint,
+                OnMismatch = mismatch => NoteAsync(task.Id, manager => manager.NoteMismatchAsync(mismatch)),
             });
             if (status.State < TaskState.Accepted)
             {
@@ -301,12 +302,14 @@ internal sealed class Worker : IAsyncDisposable
         await _store.PutStatusAsync(id, status, CancellationToken.None);
     }
 
-    private void OnPortProblem(string taskId, string problem) => Run(() =>
+    private void OnPortProblem(string taskId, string problem) => _ = NoteAsync(taskId, manager => manager.NotePortProblemAsync(problem));
+
+    private Task NoteAsync(string taskId, Func<TaskManager, ValueTask> note) => Begin(() =>
     {
         // A task's manager starts before it is in the dictionary.
         lock (_takingOn)
         {
-            return _managers.TryGetValue(taskId, out TaskManager? manager) ? manager.NoteAsync(problem).AsTask() : Task.CompletedTask;
+            return _managers.TryGetValue(taskId, out TaskManager? manager) ? note(manager).AsTask() : Task.CompletedTask;
         }
     });
 

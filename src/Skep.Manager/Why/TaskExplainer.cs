@@ -46,7 +46,8 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         : task.HasEnded();
 
     /// <summary>
-    /// Whether the node reports a problem with a task that has not ended: its engine does not respond, or a port cannot be opened.
+    /// Whether the node reports a problem with a task that has not ended: its engine does not respond, a port cannot be opened, or its
+    /// container differs from its spec.
     /// </summary>
     public static bool IsImpaired(SwarmTask task) =>
         task.IsWanted() && task.Status is { State: TaskState.Starting or TaskState.Running, Err.Length: > 0 };
@@ -172,12 +173,14 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         Kind = Kind.NoAgentReport,
         Summary = $"its last known state is {WireNames.Of(task.Observed())}, and {ObjectNames.Of(node)} reports: {task.Status.Err}",
 
-        // That error has its own advice. A drain would not help, because other nodes reserve the same port.
-        Mend = OwnPortConflict.IsIn(task.Status.Err) ? ""
+        Mend = HasOwnAdvice(task.Status.Err) ? ""
             : $"Fix that on {ObjectNames.Of(node)}, or move its tasks: swarmctl node drain {ObjectNames.Of(node)}",
         NodeId = task.NodeId,
         EngineMessage = task.Status.Err,
     };
+
+    // A drain would not help against a conflict with Skep's own port, because other nodes reserve the same one.
+    private static bool HasOwnAdvice(string error) => OwnPortConflict.IsIn(error) || TaskReplacement.IsAdvisedIn(error);
 
     private static Reason GivenUp(SwarmTask task)
     {

@@ -2,12 +2,15 @@ using System.Net;
 using Docker.DotNet.Models;
 using Skep.Networking.Model;
 using TaskState = Docker.Swarmkit.V1.TaskState;
+using Version = System.Version;
 
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>Attaches one task's container to its overlay networks. It does nothing for a task without any.</summary>
 internal sealed class ContainerOverlays
 {
+    private static readonly Version SeveralNetworksSince = new(1, 44);
+
     private readonly string _taskId;
     private readonly ITaskNetwork? _node;
     private readonly EngineServices _services;
@@ -33,17 +36,18 @@ internal sealed class ContainerOverlays
     /// <summary>The address of the DNS server; null without overlay networks.</summary>
     public IPAddress? Gateway => Any ? _attachments[0].Network.IPv4.Gateway : null;
 
-    /// <summary>Adds the first network to the request for the container. Engines before API 1.44 accept only one there.</summary>
-    public void AddTo(CreateContainerParameters request)
+    /// <summary>Adds the networks to the request for the container; only the first, if the engine accepts no more there.</summary>
+    /// <remarks>Docker 28 ignores the MAC address of a network that is connected later, and chooses a random one.</remarks>
+    public void AddTo(CreateContainerParameters request, Version version)
     {
-        if (_attachments is [var first, ..])
+        if (!Any)
         {
-            request.NetworkingConfig = new()
-            {
-                EndpointsConfig = new Dictionary<string, EndpointSettings> { [first.Network.Bridge] = EndpointOf(first) },
-            };
-            request.HostConfig!.DNS = [$"{Gateway}", .. request.HostConfig.DNS ?? []];
+            return;
         }
+
+        IEnumerable<Attachment> atCreation = version >= SeveralNetworksSince ? _attachments : _attachments.Take(1);
+        request.NetworkingConfig = new() { EndpointsConfig = atCreation.ToDictionary(static a => a.Network.Bridge, EndpointOf) };
+        request.HostConfig!.DNS = [$"{Gateway}", .. request.HostConfig.DNS ?? []];
     }
 
     /// <summary>Creates the engine's networks that are missing.</summary>

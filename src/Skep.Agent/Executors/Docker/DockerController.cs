@@ -34,6 +34,9 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private readonly ContainerCreation _creation;
     private readonly ContainerEngineApi _engineApi;
 
+    // False for a container that an earlier run of the daemon has started.
+    private bool _hasRequestedStart;
+
     public DockerController(SwarmTask task, ITaskDependencies dependencies, EngineServices services)
     {
         (_task, _dependencies, _services) = (task, dependencies, services);
@@ -65,11 +68,12 @@ internal sealed class DockerController : IController, IReachableController, IExe
     {
         HostOptionCheck.Require(_task, _services.Options.AllowedHostAccess);
         await ContainerHostOptions.RequireModulesAsync(_task, Engine, ct);
-        CreateContainerParameters request = ContainerRequest.Of(
-            _task, _services.Options.StateDirectory, _services.Files.Mounts(_task), await Engine.VersionAsync(ct));
+        System.Version version = await Engine.VersionAsync(ct);
+        CreateContainerParameters request =
+            ContainerRequest.Of(_task, _services.Options.StateDirectory, _services.Files.Mounts(_task), version);
         await _engineApi.AddToAsync(request, ct);
         _mounts.AddDisplay(request);
-        _overlays.AddTo(request);
+        _overlays.AddTo(request, version);
         await _overlays.ProvideAsync(ct);
         await _mounts.AddResolverAsync(request, ct);
         await _mounts.WriteFilesAsync(ct);
@@ -96,6 +100,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             await _engineApi.BeforeStartAsync(created, ct);
             await _mounts.OpenSandboxAsync(_files, ct);
             await AttachAsync(created, ct);
+            _hasRequestedStart = true;
             try
             {
                 _engineApi.IsAttached = await _creation.StartAsync(ct);
@@ -124,6 +129,12 @@ internal sealed class DockerController : IController, IReachableController, IExe
         {
             await ShutdownAsync(ct);
             throw new TaskRejectedException($"port {port}: this node's engine did not publish it; check that it supports the address");
+        }
+
+        if (_hasRequestedStart && FindMismatch(inspection) is { } mismatch)
+        {
+            await ShutdownAsync(ct);
+            throw new TaskRejectedException($"this node's engine did not start the container as requested: {mismatch}");
         }
 
         while (true)
@@ -195,6 +206,9 @@ internal sealed class DockerController : IController, IReachableController, IExe
                 throw new TaskRejectedException("unhealthy container");
             }
 
+            // A running task may still be of use, and an upgrade alone restarts nothing. So the user decides when it is replaced.
+            string? mismatch = FindMismatch(inspection);
+            await _dependencies.ReportMismatchAsync(mismatch is null ? "" : $"{mismatch}. {TaskReplacement.Advise(_task)}");
             await _watch.NextAsync(inspection, ct);
         }
     }
@@ -294,6 +308,9 @@ internal sealed class DockerController : IController, IReachableController, IExe
         Pid = (int)container.State!.Pid,
         ExitCode = (int)container.State!.ExitCode,
     };
+
+    private string? FindMismatch(Inspection inspection) =>
+        inspection.Container is { } container ? ContainerMismatch.Find(_task, _services.Files.Mounts(_task), container) : null;
 
     // A task whose socket stays dead is replaced, because it would otherwise keep an outdated view of the cluster.
     private async Task KeepEngineApiAsync(ContainerInspectResponse container, CancellationToken ct)

@@ -132,21 +132,46 @@ internal sealed partial class TaskFiles(string directory)
             }
 
             Directory.CreateDirectory(directory, OwnerOnly);
-            if (!IsOnTmpfs(directory) && Mount("tmpfs", directory, "tmpfs", NoSuid | NoDev | NoExec, "mode=0700,size=256m") != 0)
+            (string point, string type, string[] options) = MountAbove(directory);
+            if (type is not ("tmpfs" or "ramfs"))
             {
-                throw new TaskRejectedException(
-                    $"secrets and configs: they must stay in memory, but no tmpfs can be mounted on {directory} "
-                    + $"({Marshal.GetLastPInvokeErrorMessage()})");
+                MountTmpfs();
+            }
+            else if (options.Contains("noexec"))
+            {
+                AllowExecution(isMountPoint: point == directory);
             }
 
             _isReady = true;
         }
     }
 
-    /// <summary>Whether the path is on a tmpfs, judged by the nearest mount above it.</summary>
-    private static bool IsOnTmpfs(string path)
+    private void MountTmpfs()
     {
-        (string, string) best = ("", "");
+        if (Mount("tmpfs", directory, "tmpfs", NoSuid | NoDev, "mode=0700,size=256m") != 0)
+        {
+            throw new TaskRejectedException(
+                $"secrets and configs: they must stay in memory, but no tmpfs can be mounted on {directory} "
+                + $"({Marshal.GetLastPInvokeErrorMessage()})");
+        }
+    }
+
+    // A config may be a script, and current engines pass noexec on to the container. Release 0.3.0 mounted the tmpfs with it. Without
+    // root these calls fail, which is no reason to reject files that are only read.
+    private void AllowExecution(bool isMountPoint)
+    {
+        if (!isMountPoint)
+        {
+            _ = Mount(directory, directory, "", Bind, "");
+        }
+
+        _ = Mount("", directory, "", Remount | Bind | NoSuid | NoDev, "");
+    }
+
+    /// <summary>The nearest mount at or above a path.</summary>
+    private static (string Point, string Type, string[] Options) MountAbove(string path)
+    {
+        (string Point, string Type, string[] Options) best = ("", "", []);
         foreach (string line in File.ReadLines("/proc/self/mountinfo"))
         {
             // 36 35 98:0 /root /mount/point options … - type source options
@@ -154,18 +179,19 @@ internal sealed partial class TaskFiles(string directory)
             int dash = Array.IndexOf(fields, "-");
             string point = fields[4].Replace("\\040", " ", StringComparison.Ordinal);
             bool isAbove = path == point || path.StartsWith(point == "/" ? "/" : point + "/", StringComparison.Ordinal);
-            if (isAbove && point.Length >= best.Item1.Length)
+            if (isAbove && point.Length >= best.Point.Length)
             {
-                best = (point, fields[dash + 1]);
+                best = (point, fields[dash + 1], fields[5].Split(','));
             }
         }
 
-        return best.Item2 is "tmpfs" or "ramfs";
+        return best;
     }
 
     private const nuint NoSuid = 2;
     private const nuint NoDev = 4;
-    private const nuint NoExec = 8;
+    private const nuint Remount = 32;
+    private const nuint Bind = 4096;
 
     [LibraryImport("libc", EntryPoint = "mount", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Mount(string source, string target, string type, nuint flags, string data);

@@ -50,6 +50,15 @@ internal sealed class Route(PlacedTask source, Destination to, uint port)
         PlacedTask[] silent = [.. Peers.Where(t => TunnelTo(t, probes).PassingMtu == 0 && !HasResponded(t.Node.Id, probes))];
         if (silent is not [var peer, ..])
         {
+            // The nodes reach each other, but that does not prove the path of a task whose addresses are wrong.
+            if (UnreachableTask(probes) is { } impaired)
+            {
+                return Step(
+                    "tunnel",
+                    Result.Failed,
+                    $"a task does not respond, and {impaired.NodeName} reports for {impaired.Name}: {impaired.Task.Status.Err}",
+                    $"See swarmctl task why {impaired.Task.Id}");
+            }
             return Step("tunnel", Result.Passed, $"{source.NodeName} reaches {List(Peers.Select(static t => t.NodeName))}");
         }
         if (Array.Find([source, peer], static t => DataPathLabels.EndpointOf(t.Node) is null) is { } without)
@@ -150,6 +159,12 @@ internal sealed class Route(PlacedTask source, Destination to, uint port)
             : ("", $"Check the port, and see swarmctl task logs {first.Task.Id}");
         return Step("port", Result.Failed, $"nothing listening on port {port} of {tasks}{hint}", fix);
     }
+
+    // Of the two ends of a connection that got no response, the one that its node reports a problem with.
+    private PlacedTask? UnreachableTask(NetworkProbeResult probes) => (port == 0 ? Peers : _sample)
+        .Where(peer => peer.Node.Id != source.Node.Id && OutcomeOf(peer.Address, probes) is not (Outcome.Connected or Outcome.Refused))
+        .SelectMany(peer => (PlacedTask[])[source, peer])
+        .FirstOrDefault(static t => TaskExplainer.IsImpaired(t.Task));
 
     private bool HasResponded(string nodeId, NetworkProbeResult probes) =>
         _sample.Any(t => t.Node.Id == nodeId && OutcomeOf(t.Address, probes) is Outcome.Connected or Outcome.Refused);

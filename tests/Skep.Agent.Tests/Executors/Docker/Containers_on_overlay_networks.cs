@@ -10,8 +10,7 @@ using static Skep.Agent.Tests.Support.TestNetworks;
 namespace Skep.Agent.Tests.Executors.Docker;
 
 /// <summary>The engine's side of overlay networks, with an engine in its own network namespace.</summary>
-[Integration]
-public sealed class Containers_on_overlay_networks(Containers_on_overlay_networks.IsolatedEngine fixture)
+public abstract class Containers_on_overlay_networks(Containers_on_overlay_networks.IsolatedEngine fixture, EngineBuild build)
     : IClassFixture<Containers_on_overlay_networks.IsolatedEngine>, IAsyncLifetime
 {
     private readonly FakeNetwork _node = new();
@@ -22,12 +21,13 @@ public sealed class Containers_on_overlay_networks(Containers_on_overlay_network
 
     public async ValueTask InitializeAsync()
     {
-        _engine = await fixture.GetAsync();
+        _engine = await fixture.GetAsync(build);
         _run = new DockerRun(_engine) { Files = { Network = _node } };
     }
 
     public async ValueTask DisposeAsync()
     {
+        GC.SuppressFinalize(this);
         if (_run is not null)
         {
             await _run.DisposeAsync();
@@ -50,8 +50,8 @@ public sealed class Containers_on_overlay_networks(Containers_on_overlay_network
 
         Assert.All(
             [
-                "10.77.1.5/24", "02:42:0a:4d:01:05", "10.77.2.6/24", "02:42:0a:4d:02:06", "fd77::6/64", "10.77.3.7/24", "mtu 1400",
-                "default via 10.77.2.1", "nameserver 10.77.2.1\n",
+                "10.77.1.5/24", "02:42:0a:4d:01:05", "10.77.2.6/24", "02:42:0a:4d:02:06", "fd77::6/64", "10.77.3.7/24",
+                "02:42:0a:4d:03:07", "mtu 1400", "default via 10.77.2.1", "nameserver 10.77.2.1\n",
             ],
             expected => Assert.Contains(expected, output, StringComparison.Ordinal));
         Assert.True((await _engine.GetAsync("/networks/sk-b2001")).GetProperty("Internal").GetBoolean());
@@ -221,15 +221,20 @@ public sealed class Containers_on_overlay_networks(Containers_on_overlay_network
     private async Task<IEnumerable<string>> NetworksAsync() => (await _engine.GetAsync("/networks")).EnumerateArray()
         .Select(static n => n.GetProperty("Name").GetString()!).Where(static name => name.StartsWith("sk-", StringComparison.Ordinal));
 
+    /// <summary>It takes all networks when it creates a container.</summary>
+    [Needs(Need.Docker, "iproute2")]
+    public sealed class On_a_current_engine(IsolatedEngine engine)
+        : Containers_on_overlay_networks(engine, EngineBuild.CurrentWithContainerdStore);
+
+    /// <summary>It takes one network, and the others afterwards.</summary>
+    [Needs(Need.Docker, "iproute2")]
+    public sealed class On_the_oldest_engine(IsolatedEngine engine) : Containers_on_overlay_networks(engine, EngineBuild.Oldest);
+
     public sealed class IsolatedEngine : IAsyncDisposable
     {
         private Task<DockerEngine>? _engine;
 
-        public Task<DockerEngine> GetAsync()
-        {
-            Assert.SkipWhen(DockerEngine.WhyNot is not null, DockerEngine.WhyNot ?? "");
-            return _engine ??= DockerEngine.StartAsync("unshare", "--net");
-        }
+        public Task<DockerEngine> GetAsync(EngineBuild build) => _engine ??= DockerEngine.StartAsync(build, "unshare", "--net");
 
         public async ValueTask DisposeAsync()
         {

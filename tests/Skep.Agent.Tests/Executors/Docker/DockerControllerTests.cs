@@ -6,7 +6,7 @@ using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 
 namespace Skep.Agent.Tests.Executors.Docker;
 
-[Integration]
+[Needs(Need.Docker)]
 public sealed class DockerControllerTests(EngineFixture fixture)
 {
     private async Task<DockerRun> NewRunAsync() => new(await fixture.GetAsync());
@@ -150,10 +150,13 @@ public sealed class DockerControllerTests(EngineFixture fixture)
     public async Task A_container_that_becomes_unhealthy_is_stopped_and_has_failed()
     {
         await using DockerRun run = await NewRunAsync();
-        SwarmTask task = Shell("touch /tmp/ready; sleep 1; rm /tmp/ready; sleep 1000", Healthy("test -f /tmp/ready"));
+        SwarmTask task = Shell("sleep 1000", Healthy("test ! -e /sick"));
         IController controller = run.Controller(task);
         await controller.PrepareAsync(Within());
         await controller.StartAsync(Within());
+
+        await File.WriteAllTextAsync($"/proc/{(await controller.GetContainerStatusAsync(Within()))!.Pid}/root/sick", "", Within());
+
         TaskRejectedException failed = await Assert.ThrowsAsync<TaskRejectedException>(() => controller.WaitAsync(Within()));
         Assert.Equal("unhealthy container", failed.Message);
         JsonElement state = (await run.Engine.GetAsync($"/containers/web.1.{task.Id}/json")).GetProperty("State");

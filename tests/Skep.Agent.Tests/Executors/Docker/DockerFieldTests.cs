@@ -7,7 +7,7 @@ using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 namespace Skep.Agent.Tests.Executors.Docker;
 
 /// <summary>What a spec says is what the container has, or the task is refused with the field's name.</summary>
-[Integration]
+[Needs(Need.Docker)]
 public sealed class DockerFieldTests(EngineFixture fixture)
 {
     private async Task<JsonElement> InspectAsync(DockerRun run, SwarmTask task)
@@ -16,9 +16,10 @@ public sealed class DockerFieldTests(EngineFixture fixture)
         return await run.Engine.GetAsync($"/containers/web.1.{task.Id}/json");
     }
 
+    // The oldest engine lacks the most options.
     private async Task<string> RefusalOfAsync(Action<SwarmTask> change)
     {
-        await using var run = new DockerRun(await fixture.GetAsync());
+        await using var run = new DockerRun(await fixture.GetOldestAsync());
         return (await Assert.ThrowsAsync<TaskRejectedException>(() => run.Controller(NewTask(change)).PrepareAsync(Within()))).Message;
     }
 
@@ -203,6 +204,31 @@ public sealed class DockerFieldTests(EngineFixture fixture)
     public async Task Options_that_the_engine_does_not_support_are_refused_by_name(string field, Action<SwarmTask> change)
     {
         Assert.Contains(field, await RefusalOfAsync(change), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("worker/files")] // as release 0.3.0 left it
+    [InlineData("worker")]
+    public async Task A_config_with_an_executable_mode_can_be_run(string? tmpfsWithNoExec)
+    {
+        await using var run = new DockerRun(await fixture.GetAsync());
+        string mountPoint = Directory.CreateDirectory(Path.Combine(run.StateDirectory, tmpfsWithNoExec ?? "")).FullName;
+        if (tmpfsWithNoExec is not null)
+        {
+            await TestEngine.Tool.RunAsync("mount", "-t", "tmpfs", "-o", "noexec", "tmpfs", mountPoint);
+        }
+        run.Files.ById["c1"] = "#!/bin/sh\necho ran\n";
+        ConfigReference script =
+            new() { ConfigId = "c1", ConfigName = "script", File = new() { Name = "/script", Mode = 0b101_101_101 } };
+
+        string output = await run.OutputOfAsync(Shell("/script", t => t.Spec.Container.Configs.Add(script)));
+
+        if (tmpfsWithNoExec is not null)
+        {
+            await TestEngine.Tool.RunAsync("umount", "--lazy", mountPoint);
+        }
+        Assert.Equal("ran\n", output);
     }
 
     [Fact]

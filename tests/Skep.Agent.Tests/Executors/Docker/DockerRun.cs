@@ -141,6 +141,15 @@ internal sealed class DockerRun : IAsyncDisposable
 
         public ITaskNetwork? Network { get; set; }
 
+        /// <summary>The first report about a running container.</summary>
+        public TaskCompletionSource<string> Mismatch { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task ReportMismatchAsync(string mismatch)
+        {
+            Mismatch.TrySetResult(mismatch);
+            return Task.CompletedTask;
+        }
+
         public ReadOnlyMemory<byte> GetSecret(SecretReference reference) => Get(reference.SecretId);
 
         public ReadOnlyMemory<byte> GetConfig(ConfigReference reference) => Get(reference.ConfigId);

@@ -4,27 +4,21 @@ using Skep.TestEngine;
 
 namespace Skep.Agent.Tests.Executors.Docker;
 
-/// <summary>One engine for all tests that need one, started by the first of them.</summary>
+/// <summary>The engines that tests share. Each is started by the first test that needs it.</summary>
 public sealed class EngineFixture : IAsyncDisposable
 {
     private readonly Lazy<Task<DockerEngine>> _engine = new(() => DockerEngine.StartAsync());
+    private readonly Lazy<Task<DockerEngine>> _oldest = new(() => DockerEngine.StartAsync(EngineBuild.Oldest));
 
-    /// <summary>The engine; skips the test where none can be had.</summary>
-    public async Task<DockerEngine> GetAsync()
-    {
-        if (DockerEngine.WhyNot is { } why)
-        {
-            Assert.Skip(why);
-        }
+    public Task<DockerEngine> GetAsync() => _engine.Value;
 
-        return await _engine.Value;
-    }
+    public Task<DockerEngine> GetOldestAsync() => _oldest.Value;
 
     public async ValueTask DisposeAsync()
     {
-        if (_engine.IsValueCreated)
+        foreach (Lazy<Task<DockerEngine>> engine in Array.FindAll([_engine, _oldest], static engine => engine.IsValueCreated))
         {
-            await (await _engine.Value).DisposeAsync();
+            await (await engine.Value).DisposeAsync();
         }
     }
 }

@@ -174,6 +174,12 @@ internal sealed class FakeEngine : IAsyncDisposable
             },
             ["Config"] = config,
             ["HostConfig"] = host,
+            ["Mounts"] = new JsonArray([.. (host["Mounts"]?.AsArray() ?? []).Select(static mount => new JsonObject
+            {
+                ["Name"] = mount!["Source"]?.DeepClone(),
+                ["Destination"] = mount["Target"]!.DeepClone(),
+                ["RW"] = mount["ReadOnly"]?.GetValue<bool>() != true,
+            })]),
         };
         Making(container);
         return Note("create", Containers.TryAdd(name, container)

@@ -156,6 +156,18 @@ public sealed class Requests_for_the_engine : TestApi
     }
 
     [Fact]
+    public async Task Negotiate_no_version_on_a_worker_that_Skep_does_not_serve()
+    {
+        IsManager = false;
+        Engine.Handlers["/_ping"] = static (connection, _, _) =>
+            connection.SendAsync("HTTP/1.1 200 OK\r\nApi-Version: 1.51\r\nContent-Length: 2\r\n\r\nOK");
+
+        using HttpResponseMessage ping = await Http.GetAsync(new Uri("/_ping", UriKind.Relative));
+
+        Assert.Equal(["1.47"], ping.Headers.GetValues("Api-Version"));
+    }
+
+    [Fact]
     public async Task Get_empty_lists_or_501_without_an_engine()
     {
         RemoveEngine();

@@ -30,6 +30,12 @@ internal static class EngineProxy
                 r.Response.Headers[name] = values.ToArray();
             }
         }
+
+        // A client uses the version in this header for all requests, also for those that Skep serves.
+        if (ApiVersion.Parse(r.Response.Headers["Api-Version"]) is { } ofEngine && ApiVersion.Max.IsBefore(ofEngine))
+        {
+            r.Response.Headers["Api-Version"] = ApiVersion.Max.ToString();
+        }
         if (r.Response.StatusCode is StatusCodes.Status204NoContent or StatusCodes.Status304NotModified)
         {
             return;

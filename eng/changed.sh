@@ -13,8 +13,37 @@ inputs_of() {
   echo "$directory"
   sed -nE 's/.* (Include|Project)="(\.\.[^"]*)\/[^/"]*".*/\2/p' "$1" | (cd "$directory" && xargs -r realpath -m --relative-to="$OLDPWD")
   ! grep -q '<NeedsSupervisor>' "$1" || echo src/Skep.Supervisor
-  # The acceptance tests run the binaries, the packaging scripts and the examples.
-  [ "$directory" != tests/Skep.Acceptance ] || printf '%s\n' src/swarmd src/swarmctl packaging examples
+  # Tests of clusters run the binaries, and the acceptance tests also the packaging scripts and the examples.
+  [ "$directory" != tests/Skep.Acceptance ] || printf '%s\n' packaging examples
+  [ "$directory" != tests/Skep.TestCluster ] || printf '%s\n' src/swarmd src/swarmctl
+}
+
+# Reads changed files, one per line, and prints the directories of tests/Skep.Acceptance that they can affect, or "all".
+affected_areas() {
+  local path areas=()
+  while IFS= read -r path; do
+    areas+=($(areas_of "$path"))
+    [[ " ${areas[*]} " != *" all "* ]] || { echo all; return; }
+  done
+  [ ${#areas[@]} = 0 ] || printf '%s\n' "${areas[@]}" | sort -u
+}
+
+areas_of() {
+  local path=$1 prefix areas
+  while read -r prefix areas; do
+    [[ $path != "$prefix"* ]] || { echo "$areas"; return; }
+  done < <(grep -v '^#' tests/acceptance-areas.txt)
+  case $path in
+    tests/Skep.Acceptance/*/*)
+      # Its own directory, and those that use its classes.
+      areas=$(cut -d / -f 3 <<<"$path")
+      git grep --untracked -lE "\b(using Skep\.Acceptance\.$areas|$areas\.[A-Z]\w*)\b" -- 'tests/Skep.Acceptance/*/*.cs' | cut -d / -f 3 || true
+      echo "$areas"
+      ;;
+    *.md) git grep --untracked -lF "${path##*/}" -- 'tests/Skep.Acceptance/*/*.cs' | cut -d / -f 3 || true ;;
+    tests/*.Tests/*) ;;
+    *) echo all ;;
+  esac
 }
 
 # Reads changed files, one per line, and prints the affected project files.

@@ -1,12 +1,15 @@
-# Sourced by ./run and ./test: installs the .NET SDK and system packages, and builds.
+# Sourced by ./run and ./test: finds the .NET SDK, installs system packages, and builds.
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1
-log="$root/artifacts/log" published="$root/bin"
+log="$root/artifacts/log" published="$root/bin" ordinary="$root/artifacts/bin"
+binary_projects=(src/swarmd/swarmd.csproj src/swarmctl/swarmctl.csproj)
+service_policy=/usr/sbin/policy-rc.d
 mkdir -p "$log"
 
 say() { printf '%s\n' "$*" >&2; }
 die() { say "$*"; exit 1; }
+is_root() { [ "$(id -u)" = 0 ]; }
 
 # Runs a step of the build, and shows the end of its output only if it fails.
 quietly() {
@@ -36,12 +39,31 @@ build() {
     done || failed_step build
 }
 
+# Bundles the web pages while the build is still waiting for NuGet. The build repeats the step, and reports its errors.
+start_web_build() { bash "$root/web/build/make.sh" >"$log/web.log" 2>&1 & }
+
 has_sdk() { "$1" --list-sdks 2>/dev/null | grep -q '^10\.'; }
 
+enabled_units() { systemctl list-unit-files --state=enabled --no-legend 2>/dev/null | cut -d ' ' -f 1 | sort || true; }
+
+# Debian starts and enables the services of new packages. Tests start their own, so this prevents the one and undoes the other.
+install_without_services() (
+  local before
+  before=$(enabled_units)
+  if [ ! -e "$service_policy" ]; then
+    trap 'rm -f "$service_policy"' EXIT
+    printf '#!/bin/sh\nexit 101\n' >"$service_policy"
+    chmod +x "$service_policy"
+  fi
+  local status=0
+  DEBIAN_FRONTEND=noninteractive apt-get install -yq --no-install-recommends "$@" || status=$?
+  comm -13 <(echo "$before") <(enabled_units) | xargs -r systemctl disable
+  return $status
+)
+
 apt_install() {
-  [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null || return 1
-  export DEBIAN_FRONTEND=noninteractive
-  { apt-get update -q && apt-get install -yq --no-install-recommends "$@"; } >>"$log/apt.log" 2>&1
+  is_root && command -v apt-get >/dev/null || return 1
+  { apt-get update -q && install_without_services "$@"; } >>"$log/apt.log" 2>&1
 }
 
 # The SDK on the PATH, else the one in .dotnet, else one installed now.
@@ -63,45 +85,63 @@ need_packages() {
     command -v "${pair#*:}" >/dev/null || [ -e "${pair#*:}" ] || missing+=("${pair%%:*}")
   done
   [ ${#missing[@]} = 0 ] && return
-  say "Installing ${missing[*]}."
-  apt_install "${missing[@]}" || say "Could not install ${missing[*]} (root and apt-get are needed); the tests that need them are skipped."
+  say "Installing these Debian packages, without starting their services: ${missing[*]}."
+  apt_install "${missing[@]}" || say "Could not install them: that needs root and apt-get. See also artifacts/log/apt.log."
 }
 
 # One compiler for all projects instead of one each takes a third of the time; it is not left running.
 end_compiler() { dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1 || true; }
 
-# Builds the binaries into artifacts/bin without ahead-of-time compilation, which takes minutes. They need the .NET runtime.
-build_binaries() {
-  build src/swarmd/swarmd.csproj src/swarmctl/swarmctl.csproj -- -p:RunAnalyzers=false -p:PublishAot=false -p:OutDir="$root/artifacts/bin/"
-  touch "$root/artifacts/bin/swarmctl"
+# Builds the ordinary binaries into artifacts/bin. They need the .NET runtime, but no native compilation, which takes minutes.
+build_ordinary() {
+  start_web_build
+  build "${binary_projects[@]}" -- -p:RunAnalyzers=false
+  collect_ordinary
   end_compiler
+}
+
+# Copies the output of the last build. A file is replaced, not overwritten, because a running daemon may have mapped it.
+collect_ordinary() {
+  mkdir -p "$ordinary"
+  cp -r --remove-destination "$root"/src/{swarmd,swarmctl}/bin/Release/net10.0/linux-"$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')"/. "$ordinary"
+  {
+    printf 'export PATH=%q:$PATH\n' "$ordinary"
+    [ -z "${DOTNET_ROOT:-}" ] || printf 'export DOTNET_ROOT=%q\n' "$DOTNET_ROOT"
+  } >"$root/artifacts/env"
 }
 
 # publish FLAG...: publishes the production binaries to $published, compiled ahead of time.
 publish() {
   need_packages clang:clang zlib1g-dev:/usr/include/zlib.h
-  local flags=()
+  prepare_publish "$@"
+  finish_publish
+  end_compiler
+}
+
+# Builds what the binaries share. finish_publish then writes to no project's output, so tests can run beside it.
+prepare_publish() {
+  publish_flags=(-p:RunAnalyzers=false -p:Publishing=true "$@")
   if ! command -v clang >/dev/null && ! command -v gcc >/dev/null; then
-    flags=(-p:PublishAot=false)
+    publish_flags+=(-p:PublishAot=false)
     say "No C linker (clang or gcc) found: without ahead-of-time compilation, the binaries start slower, use more memory and need the .NET runtime."
   fi
   mkdir -p "$published"
-  flags+=(-p:RunAnalyzers=false "$@")
+  build "${binary_projects[@]}" -- "${publish_flags[@]}"
+}
 
-  # The native compiler keeps little more than one core busy, so two run at once. What they share is built first.
-  build src/swarmd/swarmd.csproj src/swarmctl/swarmctl.csproj -- "${flags[@]}"
-  publish_built swarmctl "${flags[@]}" &
+# The native compiler keeps little more than one core busy, so two run at once.
+finish_publish() {
+  publish_built swarmctl &
   local client=$!
-  publish_built swarmd "${flags[@]}"
-  publish_built Skep.Supervisor "${flags[@]}"
+  publish_built swarmd
+  publish_built Skep.Supervisor
   wait "$client" || exit 1
-  end_compiler
 }
 
 publish_built() {
   say "Publishing $1."
-  quietly "publish-$1" dotnet publish "$root/src/$1" -c Release -o "$published" -v q --no-restore -p:BuildProjectReferences=false \
-    -p:UseSharedCompilation=true "${@:2}"
+  quietly "publish-$1" nice dotnet publish "$root/src/$1" -c Release -o "$published" -v q --no-restore -p:BuildProjectReferences=false \
+    -p:UseSharedCompilation=true "${publish_flags[@]}"
 }
 
 # cross_publish amd64|arm64: publishes the production binaries for the other architecture.

@@ -1,6 +1,6 @@
 # Sourced by ./test: runs test projects, several at a time, and counts.
 
-at_a_time=2 full='' passed=0 failed=0 skipped=0 failures=
+at_a_time=2 limit=0 forbid_skips='' passed=0 failed=0 skipped=0 failures='' flaky='' phases=''
 allowed_skips=tests/allowed-skips.txt
 declare -A running=()
 
@@ -8,78 +8,45 @@ declare -A running=()
 project_of() {
   local project
   for project in "$1" "$1.Tests" "Skep.$1" "Skep.$1.Tests"; do
-    [ -f "tests/$project/$project.csproj" ] && { echo "$project"; return; }
+    [[ $project =~ \.(Tests|Acceptance)$ && -f tests/$project/$project.csproj ]] && { echo "$project"; return; }
   done
   die "there is no test project '$1': expected one of $(ls tests | grep -E 'Tests$|Acceptance' | tr '\n' ' ')"
 }
 
-# Reads project files, and prints the test projects among them that are not marked [assembly: Integration].
-with_unit_tests() {
-  local project
-  grep -E '^tests/[^/]*\.(Tests|Acceptance)/' | while read -r project; do
-    grep -rqsF --include=Assembly.cs '[assembly: Integration]' "${project%/*}" || echo "$project"
-  done
-}
+# Whether a project's sources match a pattern.
+has_source() { grep -rqsE --include='*.cs' --exclude-dir=obj "$2" "tests/$1"; }
+has_tests_with_needs() { has_source "$1" '^ *\[(assembly: )?Needs\('; }
+has_only_tests_with_needs() { has_source "$1" '^\[assembly: Needs\('; }
+has_unit_tests() { ! has_source "$1" '^\[assembly: (Needs\(|Slow\])'; }
 
-# packages_of TIER PROJECT... prints PACKAGE:FILE for each row of tests/packages.txt that these tests need.
-packages_of() {
-  awk -v tier="$1" -v projects=" ${*:2} " '
-    BEGIN { gsub(/Skep\.|\.Tests/, "", projects) }
-    !/^#/ && (tier == "full" || tier == $3) { for (i = 4; i <= NF; i++) if (index(projects, " " $i " ")) { print $1 ":" $2; break } }
-  ' tests/packages.txt
-}
-
-need_test_packages() {
-  need_packages $(packages_of "$@")
-  [[ $1 != full || " $* " != *" Skep.Acceptance "* ]] || need_node_clients
-  [[ -z $full || " $* " != *" Skep.Acceptance "* ]] || need_conda_packages
-}
-
-# The programs that Debian lacks, or has only in old versions. A directory counts once it has the file "installed".
-need_conda_packages() {
-  local cache=${XDG_CACHE_HOME:-${HOME:-$root/artifacts}/.cache}/skep/conda package version prefix
-  while read -r package version _; do
-    prefix=$cache/$package-$version
-    [ ! -e "$prefix/installed" ] || continue
-    say "Installing $package $version."
-    { command -v micromamba && rm -rf "$prefix" &&
-      micromamba create --yes --root-prefix "$cache/micromamba" --prefix "$prefix" --override-channels --channel conda-forge \
-        "$package=$version" && touch "$prefix/installed"; } >>"$log/conda.log" 2>&1 </dev/null ||
-      say "Could not install $package (micromamba is needed; see artifacts/log/conda.log); the tests that need it are skipped."
-  done < <(grep -v '^#' tests/conda-packages.txt)
-}
-
-# The Node.js clients that the acceptance tests run against Skep.
-need_node_clients() {
-  local lock directory
-  for lock in tests/Skep.Acceptance/*/clients/package-lock.json; do
-    directory=$(dirname "$lock")
-    [ "$directory/node_modules/.package-lock.json" -nt "$lock" ] ||
-      npm ci --prefix "$directory" --no-audit --no-fund --loglevel=error >>"$log/npm-clients.log" 2>&1 ||
-      say "Could not install the packages of $directory; their tests are skipped."
-  done
-}
-
-use_binaries() {
-  wait "$1" || exit 1
-  wait_for_release_build
-  export PATH="$PWD/bin:$PATH" SKEP_BIN="$PWD/bin"
-}
-
-# Reads test projects, and sorts them by the time that they took in the last run.
+# Reads test projects, and sorts them by their times in tests/durations.txt.
 longest_first() {
-  local project
-  while read -r project; do echo "$(seconds_of "$project") $project"; done | sort -rn | cut -d ' ' -f 2
+  awk 'NR == FNR { seconds[$2] = $1; next } { print seconds[$1] + 0, $1 }' tests/durations.txt - | sort -rn | cut -d ' ' -f 2
 }
 
-seconds_of() { sed -nE 's/.* Total: .* Time: ([0-9]+).*/\1/p' "$log/$1.txt" 2>/dev/null | tail -n 1 | grep . || echo 30; }
+# Busy seconds of the whole machine, which the kernel counts in hundredths. The shell's own times miss servers and containers.
+cpu_seconds() { awk '$1 == "cpu" { print int(($2 + $3 + $4 + $7 + $8) / 100) }' /proc/stat; }
 
-# Starts a project's tests as soon as a slot is free.
+# phase NAME COMMAND...: runs a part of the work and records its times. The first phase with a failed test ends the run.
+phase() {
+  local name=$1 started=$SECONDS cpu
+  cpu=$(cpu_seconds)
+  shift
+  "$@"
+  phases+=$(printf '%6d %6d  %s' $((SECONDS - started)) $(($(cpu_seconds) - cpu)) "$name")$'\n'
+  [ "$failed" = 0 ] || { say "Stopping after the phase '$name'."; summary || exit 1; }
+}
+
+# start_tests RUN PROJECT FLAG...: starts a project's tests as soon as a slot is free. RUN names its files in the log directory.
+# With $unprivileged set, they run as nobody.
 start_tests() {
-  local project=$1; shift
+  local run=$1 project=$2
+  shift 2
   while [ ${#running[@]} -ge "$at_a_time" ]; do finish_one; done
-  timeout "$limit" "tests/$project/bin/Release/net10.0/$project" -noColor -result-xml "$log/$project.xml" "$@" >"$log/$project.txt" 2>&1 </dev/null &
-  running[$!]=$project
+  local command=("tests/$project/bin/Release/net10.0/$project" -noColor -result-xml "$log/$run.xml" "$@") TIMEFORMAT='%0U %0S'
+  [ -z "${unprivileged:-}" ] || command=(eng/unprivileged.sh "$log/$run.xml" "${command[@]}")
+  { time timeout "$limit" "${command[@]}" >"$log/$run.txt" 2>&1 </dev/null; } 2>"$log/$run.cpu" &
+  running[$!]=$run
 }
 
 finish_tests() { while [ ${#running[@]} -gt 0 ]; do finish_one; done; }
@@ -87,38 +54,41 @@ finish_tests() { while [ ${#running[@]} -gt 0 ]; do finish_one; done; }
 finish_one() {
   local pid status=0
   wait -n -p pid "${!running[@]}" || status=$?
-  local project=${running[$pid]}
+  local run=${running[$pid]}
   unset "running[$pid]"
-  count "$project" "$status"
+  count "$run" "$status"
 }
 
-# The skipped tests of a project as CLASS.METHOD, one line for each case of a theory.
-skipped_tests() {
-  grep -oE '<test [^>]* result="(Skip|NotRun)"[^>]*' "$log/$1.xml" | sed -nE 's/.* type="([^"]*)".* method="([^"]*)".*/\1.\2/p' || true
+# Prints CLASS.METHOD for each test of a run whose XML element matches a pattern; one line for each case of a theory.
+tests_matching() {
+  tr -d '\n' <"$log/$1.xml" | sed 's/<test /\n&/g' | grep -E "^<test .*$2" |
+    sed -nE 's/^<test [^>]* type="([^"]*)"[^>]* method="([^"]*)".*/\1.\2/p' || true
 }
 
 may_be_skipped() { awk -v entry="$1:" '$1 == entry && NF > 1 { found = 1 } END { exit !found }' "$allowed_skips"; }
 
+# A number from the last line of a run's output.
+total_of() { grep -E ' Total: [0-9]+' "$log/$1.txt" | tail -n 1 | sed -nE "s/.*$2: *([0-9]+).*/\1/p" | grep . || echo 0; }
+
 count() {
-  local project=$1 status=$2 out="$log/$1.txt" line f s t p test allowed=0
-  line=$(grep -E ' Total: [0-9]+' "$out" | tail -n 1 || true)
-  number() { sed -nE "s/.*$1: *([0-9]+).*/\1/p" <<<"$line" | grep . || echo 0; }
-  if [ -z "$line" ]; then
+  local run=$1 status=$2 out="$log/$1.txt" f s t p test allowed=0 cpu
+  if ! grep -qE ' Total: [0-9]+' "$out"; then
     tail -n 40 "$out"
-    say "$project exited with $status before it had counted its tests; its output is in $out"
+    say "$run exited with $status before it had counted its tests; its output is in $out"
     failed=$((failed + 1))
     return
   fi
-  f=$(($(number Failed) + $(number Errors))) s=$(($(number Skipped) + $(number 'Not Run'))) t=$(number Total)
-  p=$((t - $(number Failed) - s))
+  f=$(($(total_of "$run" Failed) + $(total_of "$run" Errors))) t=$(total_of "$run" Total)
+  s=$(($(total_of "$run" Skipped) + $(total_of "$run" 'Not Run')))
+  p=$((t - $(total_of "$run" Failed) - s))
   if [ "$f" = 0 ] && [ "$status" != 0 ]; then f=1; fi
   if [ "$f" -gt 0 ]; then
     cat "$out"
     failures+=$(grep -F '[FAIL]' -A 5 "$out" | cut -c -400 || true)$'\n'
   fi
   grep -E '\[SKIP\]' -A 1 "$out" || true
-  if [ -n "$full" ] && [ "$s" -gt 0 ]; then
-    for test in $(skipped_tests "$project"); do
+  if [ -n "$forbid_skips" ] && [ "$s" -gt 0 ]; then
+    for test in $(tests_matching "$run" ' result="(Skip|NotRun)"'); do
       if may_be_skipped "$test"; then
         allowed=$((allowed + 1))
       else
@@ -129,16 +99,42 @@ count() {
   fi
   if [ "$t" = 0 ] && [ "$f" = 0 ]; then
     f=1
-    failures+="$project ran no test."$'\n'
+    failures+="$run ran no test."$'\n'
   fi
-  say "$project: $p passed, $f failed, $s skipped in $(seconds_of "$project") s"
+  cpu=$(awk 'END { print $1 + $2 }' "$log/$run.cpu" 2>/dev/null || echo 0)
+  say "$run: $p passed, $f failed, $s skipped in $(total_of "$run" Time) s ($cpu s of CPU)"
   passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
 }
 
+# Runs the failed tests of a project once more, if each of them only timed out while its cluster started.
+rerun_setup_timeouts() {
+  local project=$1 timeouts test methods=()
+  [ "$failed" -gt 0 ] && [ -e "$log/$project.xml" ] || return 0
+  mapfile -t timeouts < <(tests_matching "$project" 'exception-type="Skep.TestCluster.SetupTimeoutException"')
+  [ ${#timeouts[@]} = "$failed" ] || return 0
+  for test in $(printf '%s\n' "${timeouts[@]}" | sort -u); do methods+=(-method "$test"); done
+  say "Running the tests again that timed out during their setup."
+  local passed_before=$passed
+  failed=0 failures=
+  start_tests "$project.again" "$project" "${methods[@]}"
+  finish_tests
+  # The other cases of a theory ran twice, and count once.
+  passed=$((passed_before + (failed < ${#timeouts[@]} ? ${#timeouts[@]} - failed : 0)))
+  flaky=$(printf '  %s\n' "${timeouts[@]}" | sort -u)
+}
+
+# Prints the seconds of each test class, summed over its tests.
+seconds_by_class() {
+  cat "$log"/*.xml 2>/dev/null | grep -oE '<test [^>]*' | sed -nE 's/.* time="([0-9.]+)".* type="([^"]*)".*/\1 \2/p' |
+    awk '{ seconds[$2] += $1 } END { for (class in seconds) printf "%d %s\n", seconds[class], class }' | sort -k 1,1rn -k 2 || true
+}
+
 summary() {
-  local slowest
-  slowest=$(grep -hoE '<test [^>]*' "$log"/*.xml 2>/dev/null | sed -nE 's/.* name="([^"]*)".* time="([0-9.]+)".*/\2 s  \1/p' | sort -rn | head -n 10 || true)
-  say $'The slowest tests:\n'"$slowest"
+  seconds_by_class >"$log/classes.txt"
+  say $'The slowest classes (all are in artifacts/log/classes.txt):\n'"$(awk 'NR <= 10 { printf "%6d s  %s\n", $1, $2 }' "$log/classes.txt")"
+  say $'  wall    CPU  seconds of the phase\n'"${phases%$'\n'}"
+  [ -z "${notes:-}" ] || say "${notes%$'\n'}"
+  [ -z "$flaky" ] || say $'Flaky, and to be fixed: these tests timed out during their setup, and ran twice.\n'"$flaky"
   # The logs of a cluster are long: repeat the failures at the end.
   [ "$failed" = 0 ] || say "$failures"
   echo "$passed passed, $failed failed, $skipped skipped"

@@ -1,6 +1,6 @@
 # Sourced by ./run: the tour.
 
-export PATH="$binaries:$PATH"
+. artifacts/env
 export SWARM_NO_RESOLVE_IMAGE=1 # the tour uses the images that the engine has
 state=$(mktemp -d /tmp/skep.XXXXXX)
 declare -A daemons ports
@@ -54,9 +54,12 @@ start() {
   daemons[$name]=$!
 }
 
+# /proc has the port in hexadecimal, and 0A for a listening socket.
+is_listening() { grep -qsE ":$(printf %04X "$1") [0-9A-F:]+ 0A " /proc/net/tcp /proc/net/tcp6; }
+
 free_port() {
   local free=4242
-  while ss -Hltn "sport = :$free" 2>/dev/null | grep -q . || [[ " ${ports[*]} " == *" $free "* ]]; do free=$((free + 1)); done
+  while is_listening $free || [[ " ${ports[*]} " == *" $free "* ]]; do free=$((free + 1)); done
   echo $free
 }
 
@@ -75,6 +78,10 @@ redis_images() {
 }
 
 console_link() {
+  if ! has_pages; then
+    tell "This build has no web console, because npm is missing. Install Node.js with npm, and run ./run again. All else works"
+    return
+  fi
   tell "The console is at http://127.0.0.1:${ports[node-1-console]}. This link logs you in once; the command creates another"
   SWARM_SOCKET=$(socket_of node-1) show swarmctl console --link
 }
@@ -160,6 +167,6 @@ if [ -n "$once" ]; then
   exit 0
 fi
 tell "The cluster runs until Ctrl-C. In another shell:"
-printf '  export PATH=%s:$PATH SWARM_SOCKET=%s\n  swarmctl service inspect %s\n  swarmctl node drain node-2\n' "$binaries" "$SWARM_SOCKET" $service
+printf '  source %s/artifacts/env; export SWARM_SOCKET=%s\n  swarmctl service inspect %s\n  swarmctl node drain node-2\n' "$root" "$SWARM_SOCKET" $service
 printf '  docker swarm join --token %s ADDRESS:%s   # from a Docker Engine that reaches this machine\n' "$(swarmctl cluster inspect default | sed -n 's/^ *Worker: //p')" "${ports[node-1]}"
 wait

@@ -23,7 +23,7 @@ public sealed class BackupCodecTests
     // Sizes around the bounds of chunks, and what lies between them.
     private static readonly int[] Bounds = [0, 1, 65_535, 65_536, 65_537, 131_072, 200_000];
     private static readonly Gen<byte[]> Contents =
-        Gen.OneOf(Gen.Int[0, 300], Gen.OneOfConst(Bounds)).Select(Gen.Int, static (length, seed) =>
+        Gen.OneOf(Gen.Int[0, 300], Gen.Int[0, Bounds.Length - 1].Select(static i => Bounds[i])).Select(Gen.Int, static (length, seed) =>
         {
             byte[] content = new byte[length];
             new Random(seed).NextBytes(content);

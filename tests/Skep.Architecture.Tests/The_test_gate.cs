@@ -10,11 +10,16 @@ public sealed partial class The_test_gate : IDisposable
         say() { printf '%s\n' "$*"; }
         log=$PWD/log
         . "$0/eng/testing.sh"
-        full=$1
+        forbid_skips=$1
         cp results/* log
-        count Example 0
+        start_tests() { echo "ran again: ${*:3}"; count "$1" 0; }
+        check() { count Example 0; rerun_setup_timeouts Example; }
+        phase first check
+        echo "the next phase"
         summary
         """;
+
+    private const string SetupTimeout = "Skep.TestCluster.SetupTimeoutException";
 
     private readonly string _root = Directory.CreateTempSubdirectory("skep-gate-").FullName;
 
@@ -71,6 +76,32 @@ public sealed partial class The_test_gate : IDisposable
     }
 
     [Fact]
+    public void Runs_a_test_again_that_timed_out_during_its_setup_and_lists_it_as_flaky()
+    {
+        (int ExitCode, string Output) run = RunFailing([SetupTimeout], failsAgain: false);
+
+        Assert.Equal((0, "3 passed, 0 failed, 0 skipped"), Verdict(run));
+        Assert.Contains("ran again: -method Example.Tests.Failed0\n", run.Output, StringComparison.Ordinal);
+        Assert.Matches(@"Flaky.*\n +Example.Tests.Failed0", run.Output);
+    }
+
+    [Fact]
+    public void Fails_when_that_test_fails_again() =>
+        Assert.Equal((1, "2 passed, 1 failed, 0 skipped"), Verdict(RunFailing([SetupTimeout], failsAgain: true)));
+
+    [Theory]
+    [InlineData("Xunit.Sdk.EqualException")]
+    [InlineData("System.TimeoutException")]
+    [InlineData(SetupTimeout, "Xunit.Sdk.EqualException")]
+    public void Stops_after_any_other_failure(params string[] exceptions)
+    {
+        (int ExitCode, string Output) run = RunFailing(exceptions, failsAgain: false);
+
+        Assert.Equal((1, $"2 passed, {exceptions.Length} failed, 0 skipped"), Verdict(run));
+        Assert.DoesNotMatch("ran again|the next phase", run.Output);
+    }
+
+    [Fact]
     public void Lists_only_tests_that_exist_and_a_reason_for_each()
     {
         string[] entries = File.ReadAllLines(Path.Combine(Repository.Root, "tests", "allowed-skips.txt"));
@@ -84,21 +115,42 @@ public sealed partial class The_test_gate : IDisposable
 
     private static (int, string) Verdict((int ExitCode, string Output) run) => (run.ExitCode, run.Output.TrimEnd().Split('\n')[^1]);
 
-    // The files have the form that xunit writes. Two tests have passed.
+    // Two tests have passed.
     private (int ExitCode, string Output) Run(bool full, string[] skipped, string allowed = "", string? counts = null)
     {
         counts ??= $"Total: {2 + skipped.Length}, Errors: 0, Failed: 0, Skipped: {skipped.Length}, Not Run: 0, Time: 0.2s";
-        string[] tests = [Test("First", "Pass"), .. skipped.Select(static method => Test(method, "Skip")), Test("Second", "Pass")];
-        Directory.CreateDirectory(Path.Combine(_root, "log"));
         Write("tests/allowed-skips.txt", allowed + "\n");
-        Write("results/Example.txt", $"=== TEST EXECUTION SUMMARY ===\n   Example  {counts}\n");
-        Write("results/Example.xml", $"<assemblies><assembly><collection>{string.Concat(tests)}</collection></assembly></assemblies>");
-
+        WriteResults(
+            "Example", counts, [Test("First", "Pass"), .. skipped.Select(static method => Test(method, "Skip")), Test("Second", "Pass")]);
         return Bash.Run(_root, Script, full ? "1" : "");
-
-        static string Test(string method, string result) =>
-            $"""<test id="1" name="Example.Tests.{method}(x: 1)" result="{result}" time="0.1" type="Example.Tests" method="{method}" />""";
     }
+
+    // Two tests have passed, and one has failed with each exception.
+    private (int ExitCode, string Output) RunFailing(string[] exceptions, bool failsAgain)
+    {
+        IEnumerable<string> failed =
+            exceptions.Select(static (type, i) => Test($"Failed{i}", "Fail", $"<failure exception-type=\"{type}\" />"));
+        WriteResults(
+            "Example",
+            $"Total: {2 + exceptions.Length}, Failed: {exceptions.Length}",
+            [Test("First", "Pass"), .. failed, Test("Last", "Pass")]);
+        WriteResults("Example.again", $"Total: 1, Failed: {(failsAgain ? 1 : 0)}", [Test("Failed0", failsAgain ? "Fail" : "Pass")]);
+        return Bash.Run(_root, Script, "1");
+    }
+
+    // The files have the form that xunit writes.
+    private void WriteResults(string run, string counts, string[] tests)
+    {
+        Directory.CreateDirectory(Path.Combine(_root, "log"));
+        Write($"results/{run}.txt", $"=== TEST EXECUTION SUMMARY ===\n   Example  {counts}\n");
+        Write($"results/{run}.xml", $"<assemblies><assembly><collection>{string.Concat(tests)}</collection></assembly></assemblies>");
+    }
+
+    private static string Test(string method, string result, string content = "") =>
+        $"""
+        <test id="1" name="Example.Tests.{method}(x: 1)" result="{result}" time="0.1" type="Example.Tests" method="{method}">
+        {content}</test>
+        """;
 
     private void Write(string name, string text)
     {

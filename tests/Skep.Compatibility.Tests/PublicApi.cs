@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Reflection;
-using System.Runtime.InteropServices;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 
@@ -35,7 +33,7 @@ internal static class PublicApi
 
     // What this process can load: .NET, today's Skep, and its packages.
     private static readonly Dictionary<string, PortableExecutableReference> Assemblies =
-        ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).ToDictionary(
+        ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Distinct().ToDictionary(
             static file => Path.GetFileNameWithoutExtension(file),
             static file => MetadataReference.CreateFromFile(file));
 
@@ -67,7 +65,8 @@ internal static class PublicApi
         {
             if (member is not INamespaceSymbol)
             {
-                yield return member.ToDisplayString(Signature);
+                // An assembly does not record that a struct was declared as a record.
+                yield return member.ToDisplayString(Signature).Replace("record struct", "struct", StringComparison.Ordinal);
             }
             if (member is INamedTypeSymbol type)
             {
@@ -96,9 +95,6 @@ internal static class PublicApi
         {
             return [];
         }
-        string tools = typeof(PublicApi).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
-            .Single(static attribute => attribute.Key == "GrpcTools").Value!;
-        string platform = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "linux_arm64" : "linux_x64";
         string directory = Directory.CreateTempSubdirectory("skep-protos-").FullName;
         try
         {
@@ -106,9 +102,12 @@ internal static class PublicApi
             {
                 File.WriteAllText(Path.Combine(directory, Path.GetFileName(proto)), tree[proto]);
             }
+
+            // NuGet lets only the user who built the tests run it.
+            string program = Path.Combine(directory, "protoc");
+            File.Copy(Path.Combine(AppContext.BaseDirectory, "protoc"), program);
             using var protoc = Process.Start(
-                Path.Combine(tools, "tools", platform, "protoc"),
-                [$"--proto_path={directory}", $"--csharp_out={directory}", .. Directory.GetFiles(directory)]);
+                program, [$"--proto_path={directory}", $"--csharp_out={directory}", .. Directory.GetFiles(directory, "*.proto")]);
             Assert.True(protoc.WaitForExit(TimeSpan.FromMinutes(1)), "protoc did not finish");
             Assert.Equal(0, protoc.ExitCode);
             return [.. Directory.GetFiles(directory, "*.cs").Select(File.ReadAllText)];

@@ -12,7 +12,6 @@ namespace Skep.TestEngine;
 /// </summary>
 public sealed partial class DockerEngine : IAsyncDisposable
 {
-    private const string Program = "/usr/sbin/dockerd";
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
 
@@ -21,12 +20,13 @@ public sealed partial class DockerEngine : IAsyncDisposable
     private readonly string _subnet;
     private readonly IReadOnlyList<string> _wrapper;
     private readonly bool _hasFirewall;
+    private readonly EngineBuild _build;
     private readonly HttpClient _http;
     private Process? _process;
 
-    private DockerEngine(string directory, string bridge, string subnet, IReadOnlyList<string> wrapper, bool hasFirewall)
+    private DockerEngine(EngineBuild build, string directory, string bridge, string subnet, IReadOnlyList<string> wrapper, bool hasFirewall)
     {
-        (_directory, _bridge, _subnet, _wrapper, _hasFirewall) = (directory, bridge, subnet, wrapper, hasFirewall);
+        (_build, _directory, _bridge, _subnet, _wrapper, _hasFirewall) = (build, directory, bridge, subnet, wrapper, hasFirewall);
         _http = new HttpClient(new SocketsHttpHandler
         {
             ConnectCallback = async (_, ct) =>
@@ -40,10 +40,7 @@ public sealed partial class DockerEngine : IAsyncDisposable
     }
 
     /// <summary>Why no engine can be had here; null when one can.</summary>
-    public static string? WhyNot =>
-        Environment.UserName != "root" ? "an engine needs root"
-        : !File.Exists(Program) ? $"there is no {Program} (Debian: docker.io)"
-        : ImageTar.WhyNot;
+    public static string? WhyNot => Environment.IsPrivilegedProcess ? EngineBuild.WhyNot ?? ImageTar.WhyNot : "an engine needs root";
 
     /// <summary>Path of its API socket.</summary>
     public string Socket => Path.Combine(_directory, "docker.sock");
@@ -59,21 +56,28 @@ public sealed partial class DockerEngine : IAsyncDisposable
     /// <summary>What the daemon said.</summary>
     public string LogPath => Path.Combine(_directory, "dockerd.log");
 
-    /// <summary>Starts an engine with the image <c>busybox</c>.</summary>
+    /// <summary>Starts a current engine with the image <c>busybox</c>.</summary>
     /// <param name="wrapper">A command that the daemon is started by, such as <see cref="NetworkNamespace.Wrapper"/>; then no
     /// bridge is made for it.</param>
-    public static Task<DockerEngine> StartAsync(params IReadOnlyList<string> wrapper) => StartAsync(wrapper, hasFirewall: false);
+    public static Task<DockerEngine> StartAsync(params IReadOnlyList<string> wrapper) => StartAsync(EngineBuild.Current, wrapper);
+
+    /// <inheritdoc cref="StartAsync(IReadOnlyList{string})"/>
+    public static Task<DockerEngine> StartAsync(EngineBuild build, params IReadOnlyList<string> wrapper) =>
+        StartAsync(build, wrapper, hasFirewall: false);
 
     /// <summary>Starts an engine that manages iptables, as in production. That is safe only in a network namespace.</summary>
-    internal static Task<DockerEngine> StartWithFirewallAsync(LanMachine machine) => StartAsync(machine.Wrapper, hasFirewall: true);
+    internal static Task<DockerEngine> StartWithFirewallAsync(EngineBuild build, LanMachine machine) =>
+        StartAsync(build, machine.Wrapper, hasFirewall: true);
 
     /// <summary>Removes what a reboot would, after the daemon and its containers were killed.</summary>
     internal void RemoveRuntimeState() => Run("rm", "-rf", Path.Combine(_directory, "exec"));
 
-    private static async Task<DockerEngine> StartAsync(IReadOnlyList<string> wrapper, bool hasFirewall)
+    private static async Task<DockerEngine> StartAsync(EngineBuild build, IReadOnlyList<string> wrapper, bool hasFirewall)
     {
+        Xunit.Assert.SkipWhen(WhyNot is not null, WhyNot ?? "");
         int number = Random.Shared.Next(0, 65536);
         var engine = new DockerEngine(
+            build,
             System.IO.Directory.CreateTempSubdirectory("skep-engine-").FullName,
             $"skep{number:x4}",
             $"10.{224 + number % 16}.{number / 256}",
@@ -102,9 +106,12 @@ public sealed partial class DockerEngine : IAsyncDisposable
     /// <summary>Starts the daemon after it was stopped or killed, on the same folders, and waits until it answers.</summary>
     public async Task StartAgainAsync()
     {
+        string configuration = Path.Combine(_directory, "daemon.json");
+        await File.WriteAllTextAsync(configuration, _build.Configuration);
         string[] daemon =
         [
-            Program,
+            _build.Program,
+            "--config-file", configuration,
             "--data-root", Path.Combine(_directory, "data"),
             "--exec-root", Path.Combine(_directory, "exec"),
             "--pidfile", Path.Combine(_directory, "docker.pid"),
@@ -114,6 +121,7 @@ public sealed partial class DockerEngine : IAsyncDisposable
         ];
         string[] command = [.. _wrapper, .. daemon];
         var start = new ProcessStartInfo(command[0], command.Skip(1)) { RedirectStandardError = true, RedirectStandardOutput = true };
+        start.Environment["PATH"] = $"{_build.Directory}:{start.Environment["PATH"]}";
 
         // Nobody listens on port 1.
         start.Environment["HTTP_PROXY"] = start.Environment["HTTPS_PROXY"] = "http://127.0.0.1:1";

@@ -37,7 +37,13 @@ public sealed class LanMachine
     private string SwitchPort => $"port{_number}";
 
     /// <summary>Starts the machine's engine, with its firewall on. It is removed with the LAN.</summary>
-    public async Task<DockerEngine> StartEngineAsync() => _engine = await DockerEngine.StartWithFirewallAsync(this);
+    /// <param name="build">By default a current engine; every second machine has the containerd image store.</param>
+    public async Task<DockerEngine> StartEngineAsync(EngineBuild? build = null)
+    {
+        build ??= _number % 2 == 0 ? EngineBuild.CurrentWithContainerdStore : EngineBuild.Current;
+        _engine = await DockerEngine.StartWithFirewallAsync(build, this);
+        return _engine;
+    }
 
     /// <summary>Runs a shell script on the machine, and returns its output.</summary>
     /// <exception cref="InvalidOperationException">One of its commands failed.</exception>

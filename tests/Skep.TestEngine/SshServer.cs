@@ -30,7 +30,7 @@ public sealed class SshServer : IAsyncDisposable
     /// <param name="programs">A folder on the PATH of the commands that it runs.</param>
     public static async Task<SshServer> StartAsync(string programs)
     {
-        var ssh = new SshServer(FreePort());
+        var ssh = new SshServer(Ports.Free());
         string At(string name) => Path.Combine(ssh.Directory, name);
         foreach (string key in (string[])["host", "user"])
         {
@@ -73,12 +73,5 @@ public sealed class SshServer : IAsyncDisposable
     {
         await Tool.EndAsync(_server);
         System.IO.Directory.Delete(Directory, recursive: true);
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

@@ -1,12 +1,10 @@
 using System.Text.Json.Nodes;
 using Docker.Swarmkit.V1;
 using Microsoft.Playwright;
-using Skep.Acceptance.Harness;
 using static Microsoft.Playwright.Assertions;
 
 namespace Skep.Acceptance.Browser;
 
-[FullOnly]
 public sealed class A_broken_deployment(ConsoleCluster console) : IClassFixture<ConsoleCluster>
 {
     private const string Script = "[ $MODE != broken ] && exec sleep 1000; echo FATAL: SMTP_HOST is not set; exit 1";

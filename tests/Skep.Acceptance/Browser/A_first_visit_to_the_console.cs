@@ -1,12 +1,10 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
-using Skep.Acceptance.Harness;
 using static Microsoft.Playwright.Assertions;
 
 namespace Skep.Acceptance.Browser;
 
-[FullOnly]
 public sealed class A_first_visit_to_the_console
 {
     [Fact]

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Browser;
 
@@ -24,5 +23,5 @@ public sealed class ConsoleCluster : ClusterFixture
         return SkepCluster.StartManagersAsync(managers: 1, workers: 0, [.. ConsoleFlags(), .. services]);
     }
 
-    private static string FreeAddress() => $"127.0.0.1:{SkepCluster.FreePort()}";
+    private static string FreeAddress() => $"127.0.0.1:{Ports.Free()}";
 }

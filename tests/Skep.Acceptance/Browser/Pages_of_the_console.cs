@@ -2,12 +2,10 @@ using System.Security.Cryptography;
 using System.Text;
 using Docker.Swarmkit.V1;
 using Microsoft.Playwright;
-using Skep.Acceptance.Harness;
 using static Microsoft.Playwright.Assertions;
 
 namespace Skep.Acceptance.Browser;
 
-[FullOnly]
 public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture<ConsoleCluster>
 {
     private const string Markup = "<img src=x>=1+1";

@@ -3,14 +3,12 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.Playwright;
-using Skep.Acceptance.Harness;
 using Skep.Specs;
 using Skep.V1;
 using static Microsoft.Playwright.Assertions;
 
 namespace Skep.Acceptance.Browser;
 
-[FullOnly]
 public sealed class The_editor_of_services(ConsoleCluster console) : IClassFixture<ConsoleCluster>
 {
     private static readonly JsonParser Json = new(

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.ConsoleAccess;
 
@@ -12,7 +11,7 @@ public sealed class The_REST_API
           "payload": {"@type": "type.skep.io/skep.v1.ProcessSpec", "command": ["/bin/sh", "-c", "echo hi; exec sleep 100000"]}}}}}
         """;
 
-    private readonly int _port = SkepCluster.FreePort();
+    private readonly int _port = Ports.Free();
     private string _token = "none";
 
     [Fact]

@@ -2,24 +2,22 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Streams;
 using Skep.V1;
 
 namespace Skep.Acceptance.ConsoleAccess;
 
 /// <summary>A released manager with a broker, and a manager of this build. Each has a console, and they take turns as the leader.</summary>
-[FullOnly]
 public sealed class Users_of_two_releases
 {
     private const string Password = "correct horse";
 
-    private readonly int _oldPort = SkepCluster.FreePort(), _newPort = SkepCluster.FreePort();
+    private readonly int _oldPort = Ports.Free(), _newPort = Ports.Free();
 
     [Fact]
     public async Task Keep_their_passwords_and_each_call_is_checked_and_audited_once()
     {
-        await using var c = new SkepCluster { Program = Programs.EarlierSwarmd };
+        await using var c = new SkepCluster { Program = Release.V0_2.Swarmd };
         await c.FoundAsync(["--console", $"{_oldPort}", .. Brokers.Flags()]);
         await Wait.Until("the audit log starts", () => c.Manager.Log.Contains("#setup=", StringComparison.Ordinal));
         await Wait.Until("streams has a leader", async () => (await AddAsync(c, "ann")).Exit == 0, c.LogsAsync);

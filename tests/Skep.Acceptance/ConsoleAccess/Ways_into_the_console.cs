@@ -1,7 +1,6 @@
 using System.Text;
 using Microsoft.Playwright;
 using Skep.Acceptance.Browser;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.ConsoleAccess;
@@ -9,7 +8,6 @@ namespace Skep.Acceptance.ConsoleAccess;
 public sealed class Ways_into_the_console
 {
     [Fact]
-    [FullOnly]
     public async Task Swarmctl_brings_it_over_ssh_from_a_manager_that_serves_none()
     {
         ConsoleTab.Need();
@@ -29,14 +27,13 @@ public sealed class Ways_into_the_console
     }
 
     [Fact]
-    [FullOnly]
     public async Task A_real_provider_of_OpenID_Connect_logs_in_users_who_have_a_role()
     {
         const string Secret = "s3cr:t+/=";
-        string clients = Path.Combine(Programs.Repository, "tests/Skep.Acceptance/ConsoleAccess/clients");
+        string clients = Path.Combine(Repository.Root, "tests/Skep.Acceptance/ConsoleAccess/clients");
         ConsoleTab.Need();
         Assert.SkipUnless(Directory.Exists(Path.Combine(clients, "node_modules")), "./test installs oidc-provider");
-        (int port, int issuer) = (SkepCluster.FreePort(), SkepCluster.FreePort());
+        (int port, int issuer) = (Ports.Free(), Ports.Free());
         using var provider = new Following(
             "node", [], Path.Combine(clients, "provider.mjs"), $"{issuer}", $"http://127.0.0.1:{port}/login/openid/done", Secret);
         await using var c = new SkepCluster();

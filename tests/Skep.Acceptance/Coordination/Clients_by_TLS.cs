@@ -2,19 +2,17 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Skep.Acceptance.Harness;
 using Skep.Coordination.Client;
 using Skep.Jute;
 
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>A manager that serves by TLS: with the cluster's certificates, and with its owner's.</summary>
-[FullOnly]
 public sealed class Clients_by_TLS : IAsyncDisposable
 {
     private static readonly TimeSpan Refusal = TimeSpan.FromSeconds(1);
     private readonly SkepCluster _cluster = new();
-    private readonly string _server = $"127.0.0.1:{SkepCluster.FreePort()}";
+    private readonly string _server = $"127.0.0.1:{Ports.Free()}";
 
     public async ValueTask DisposeAsync()
     {

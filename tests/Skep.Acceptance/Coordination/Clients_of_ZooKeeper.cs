@@ -1,9 +1,6 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>Existing clients ask ZooKeeper and Skep the same, and must be told the same.</summary>
-[FullOnly]
 public abstract class Clients_of_ZooKeeper(CoordinationPair pair) : IAsyncDisposable
 {
     public ValueTask DisposeAsync()

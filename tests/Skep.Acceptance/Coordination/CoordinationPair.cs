@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>As many servers of ZooKeeper as of Skep, started by the first test that asks and shared by those of a class.</summary>

@@ -1,11 +1,9 @@
-using Skep.Acceptance.Harness;
 using Skep.Coordination.Client;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>No lock-in: <c>swarmctl</c> takes a tree from ZooKeeper's files to Skep, and back.</summary>
-[FullOnly]
 public sealed class In_from_ZooKeeper_and_out_again
 {
     private const int Seed = 4712;

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Text;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Coordination;
 

@@ -1,9 +1,6 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>Servers that hold and serve all, and do not vote.</summary>
-[FullOnly]
 public sealed class ObserverTests
 {
     [Fact]

@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>A manager that was told to take passwords from other machines without TLS.</summary>

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
-using Skep.Acceptance.Harness;
 using Skep.Coordination.Client;
 using Skep.Jute;
 

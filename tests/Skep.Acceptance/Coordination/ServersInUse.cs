@@ -1,5 +1,4 @@
 using System.Globalization;
-using Skep.Acceptance.Harness;
 using Skep.Coordination.Client;
 
 namespace Skep.Acceptance.Coordination;
@@ -10,7 +9,7 @@ namespace Skep.Acceptance.Coordination;
 public sealed class ServersInUse : IAsyncDisposable
 {
     private const string AllWords = "conf,cons,crst,dump,envi,isro,mntr,ruok,srst,srvr,stat,wchc,wchp,wchs";
-    private readonly string _metrics = $"127.0.0.1:{SkepCluster.FreePort()}";
+    private readonly string _metrics = $"127.0.0.1:{Ports.Free()}";
     private readonly List<CoordinationClient> _clients = [];
     private ZooKeeperServers? _real;
     private SkepServers? _ours;

@@ -1,13 +1,11 @@
 using System.Globalization;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
-using Skep.Acceptance.Harness;
 using Skep.Coordination.Client;
 
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>Clients that connect in thousands, say nothing, and leave.</summary>
-[FullOnly]
 public sealed partial class Silent_crowds
 {
     private const int Crowd = 5_000;

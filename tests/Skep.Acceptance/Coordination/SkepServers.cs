@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>Managers of a Skep cluster, each of which serves coordination on a port of its own.</summary>
@@ -118,7 +116,7 @@ internal sealed class SkepServers : ICoordinationServers
 
     private string[] Serving()
     {
-        _addresses.Add($"127.0.0.1:{SkepCluster.FreePort()}");
+        _addresses.Add($"127.0.0.1:{Ports.Free()}");
         string[] serving = ["--coordination", _addresses[^1], "--coordination-max-connections-per-address", "0", .. _flags];
         if (_users.Length == 0)
         {

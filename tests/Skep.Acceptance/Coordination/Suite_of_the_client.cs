@@ -1,9 +1,6 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>The tests of the .NET client, which run against Debian's ZooKeeper by themselves, run against Skep.</summary>
-[FullOnly]
 public sealed class Suite_of_the_client
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);

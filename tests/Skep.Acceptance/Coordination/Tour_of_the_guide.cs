@@ -1,9 +1,6 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>The quick start of docs/concepts/coordination.md.</summary>
-[FullOnly]
 public sealed class Tour_of_the_guide
 {
     [Fact]

@@ -1,12 +1,10 @@
 using System.Text.RegularExpressions;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>One server of each kind at which two may prove by SASL who they are, and which keeps an audit log.</summary>
 public sealed class ProvingServers() : CoordinationPair(servers: 1, ("bee", "honey"), ("queen", "royal jelly"));
 
-[FullOnly]
 public sealed partial class Users_and_what_they_did(ProvingServers pair) : IClassFixture<ProvingServers>, IAsyncDisposable
 {
     public ValueTask DisposeAsync() => new(pair.TellAsync());

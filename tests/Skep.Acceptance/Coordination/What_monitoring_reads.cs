@@ -1,10 +1,8 @@
 using System.Text.RegularExpressions;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Coordination;
 
 /// <summary>Four-letter words and metrics, which tools made for ZooKeeper ask for and parse.</summary>
-[FullOnly]
 public sealed partial class What_monitoring_reads(ServersInUse servers) : IClassFixture<ServersInUse>
 {
     // Lines that only one of them has: the word, the line's shape, and why it is so.

@@ -1,16 +1,14 @@
 using System.Globalization;
-using Skep.Acceptance.Harness;
 using Skep.Coordination.Client;
 
 namespace Skep.Acceptance.Coordination;
 
-[FullOnly]
 public sealed class Znodes_in_backups
 {
     [Fact]
     public async Task Kazoo_finds_its_znodes_and_ACLs_and_its_tokens_grow_although_one_backup_is_restored_twice()
     {
-        string server = $"127.0.0.1:{SkepCluster.FreePort()}", joiner = $"127.0.0.1:{SkepCluster.FreePort()}";
+        string server = $"127.0.0.1:{Ports.Free()}", joiner = $"127.0.0.1:{Ports.Free()}";
         await using SkepCluster c = await SkepCluster.StartAsync(workers: 0, flags: ["--coordination", server]);
         string file = Path.Combine(c.Directory, "cluster.skep"), passphrase = file + ".passphrase";
         await File.WriteAllTextAsync(passphrase, "correct horse\n", TestContext.Current.CancellationToken);
@@ -37,7 +35,7 @@ public sealed class Znodes_in_backups
 
         // The latest release ignores the znodes, and restores the rest.
         await second.KillAsync();
-        c.Manager.Program = Programs.EarlierSwarmd;
+        c.Manager.Program = Release.V0_2.Swarmd;
         await RestoreAsync(c, restore);
         await using CoordinationClient client = await CoordinationClient.ConnectAsync(server, TestContext.Current.CancellationToken);
         Assert.Null(await client.ExistsAsync("/app"));

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Coordination;
 
@@ -79,7 +78,7 @@ internal sealed class ZooKeeperServers : ICoordinationServers
         Directory.Delete(_directory, recursive: true);
     }
 
-    private static int[] Ports(int count) => [.. Enumerable.Range(0, count).Select(_ => SkepCluster.FreePort())];
+    private static int[] Ports(int count) => [.. Enumerable.Range(0, count).Select(_ => Testing.Ports.Free())];
 
     // The Java class that reads the users, and the one that lets ACLs name them.
     private string[] Proving()

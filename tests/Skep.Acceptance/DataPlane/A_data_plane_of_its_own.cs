@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.DataPlane;
 

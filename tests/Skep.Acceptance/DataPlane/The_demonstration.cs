@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.DataPlane;
 

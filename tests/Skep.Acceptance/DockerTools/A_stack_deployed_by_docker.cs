@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 using Skep.TestEngine;
 using static Skep.Acceptance.DockerTools.SwarmShop;
@@ -7,7 +6,6 @@ using static Skep.Acceptance.DockerTools.SwarmShop;
 namespace Skep.Acceptance.DockerTools;
 
 /// <summary>Docker's command line and Traefik, unchanged, on three machines.</summary>
-[FullOnly]
 public sealed class A_stack_deployed_by_docker(SwarmShop shop) : IClassFixture<SwarmShop>
 {
     private const string Names = "{{.Name}}";

@@ -1,12 +1,10 @@
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 
 namespace Skep.Acceptance.DockerTools;
 
 /// <summary>Unchanged clients of the Engine API. The expected output is that of Docker Swarm 20.10.</summary>
-[FullOnly]
 public sealed class The_clients_of_Docker(DockerHost host) : IClassFixture<DockerHost>
 {
     private const string Stack = """

@@ -1,8 +1,5 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Docs;
 
-[FullOnly]
 public sealed class Examples_in_the_docs
 {
     private const string OneManager = """

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Examples;
 

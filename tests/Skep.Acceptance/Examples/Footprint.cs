@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Examples;
 
 /// <summary>What a daemon uses at one moment.</summary>

@@ -1,4 +1,3 @@
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 using Skep.Acceptance.Sites;
 using Skep.TestEngine;
@@ -11,6 +10,7 @@ internal sealed class ShopCluster(LanCluster cluster) : IAsyncDisposable
     private const string Host = "shop.example.com";
 
     private Authority? _authority;
+    private string[] _client = [];
 
     /// <summary>A client of each router.</summary>
     public HttpClient[] Routers { get; private set; } = [];
@@ -28,6 +28,7 @@ internal sealed class ShopCluster(LanCluster cluster) : IAsyncDisposable
     public async Task PrepareAsync()
     {
         await ShopFiles.CopyAsync(Source);
+        _client = await EngineBuild.ConfigureClientAsync(Path.Combine(cluster.Skep.Directory, "docker"));
         await ShopFiles.ImportBaseImagesAsync(await cluster.Outside.StartEngineAsync(), cluster.Nodes.Select(static n => n.Machine.Engine));
         _authority = await Authority.StartAsync(cluster.Outside, Path.Combine(cluster.Skep.Directory, "pebble"));
         await _authority.PointAsync(Host, cluster[1].Address);
@@ -52,7 +53,7 @@ internal sealed class ShopCluster(LanCluster cluster) : IAsyncDisposable
             user.Wrapper[0],
             [
                 .. user.Wrapper[1..], "env", "-C", Source, $"SWARM_SOCKET={cluster.Skep.Socket}", $"SHOP_HOST={Host}",
-                $"DOCKER_HOST=unix://{user.Engine.Socket}", Programs.Swarmctl, .. arguments,
+                $"DOCKER_HOST=unix://{user.Engine.Socket}", .. _client, Programs.Swarmctl, .. arguments,
             ],
             timeout: TimeSpan.FromMinutes(5));
         return said.Ok;

@@ -1,4 +1,3 @@
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Examples;
@@ -21,13 +20,13 @@ internal static class ShopFiles
     /// <summary>Copies the example, and adds the password that its README asks for.</summary>
     public static async Task CopyAsync(string target)
     {
-        await Tool.RunAsync("cp", "-r", Path.Combine(Programs.Repository, "examples/shop"), target);
+        await Tool.RunAsync("cp", "-r", Path.Combine(Repository.Root, "examples/shop"), target);
         await File.WriteAllTextAsync(Path.Combine(target, "db-password.txt"), $"{Guid.NewGuid():N}\n");
     }
 
     public static Task ImportBaseImagesAsync(DockerEngine builder, params IEnumerable<DockerEngine> nodes)
     {
-        string script = Path.Combine(Programs.Repository, "tests/Skep.Acceptance/Examples/base-images.sh");
+        string script = Path.Combine(Repository.Root, "tests/Skep.Acceptance/Examples/base-images.sh");
         return Task.WhenAll(
             Tool.RunAsync(script, "debian", builder.Socket), Tool.RunAsync(script, ["postgres", .. nodes.Select(static n => n.Socket)]));
     }

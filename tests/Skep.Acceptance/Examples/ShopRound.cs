@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 
 namespace Skep.Acceptance.Examples;

@@ -1,12 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 
 namespace Skep.Acceptance.Examples;
 
 /// <summary>Runs one <see cref="ShopRound"/>, or repeats it for SKEP_SOAK seconds (1: an hour).</summary>
-[FullOnly]
 public sealed class The_shop_on_three_machines(ITestOutputHelper output)
 {
     private static readonly TimeSpan? Soak = Environment.GetEnvironmentVariable("SKEP_SOAK") switch

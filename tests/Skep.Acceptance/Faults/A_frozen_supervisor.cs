@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Faults;
 

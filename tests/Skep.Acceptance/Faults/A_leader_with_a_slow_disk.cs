@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Docker.Swarmkit.V1;
 using Skep.Acceptance.Faults.Silence;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Faults;
 
@@ -55,7 +54,7 @@ public sealed class A_leader_with_a_slow_disk
             c.LogsAsync);
     }
 
-    private static string[] MetricsFlags() => ["--listen-metrics", $"127.0.0.1:{SkepCluster.FreePort()}"];
+    private static string[] MetricsFlags() => ["--listen-metrics", $"127.0.0.1:{Ports.Free()}"];
 
     // The log is opened for synchronous writes, so there is no fsync to delay.
     private static Process DelayLogWrites(Daemon manager) => Process.Start(

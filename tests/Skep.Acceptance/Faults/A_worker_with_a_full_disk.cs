@@ -1,4 +1,3 @@
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Streams;
 
 namespace Skep.Acceptance.Faults;
@@ -11,7 +10,7 @@ public sealed class A_worker_with_a_full_disk
         await using var c = new SkepCluster();
         await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Directory, "full"), megabytes: 20);
         await c.FoundAsync();
-        Daemon worker = c.Join("full", await c.WorkerTokenAsync(), "--listen-metrics", $"127.0.0.1:{SkepCluster.FreePort()}");
+        Daemon worker = c.Join("full", await c.WorkerTokenAsync(), "--listen-metrics", $"127.0.0.1:{Ports.Free()}");
         string[] onWorker = ["--constraint", "node.hostname==full", "--restart-delay", "1s"];
         await c.CreateAsync("old", "exec sleep 1000", onWorker);
         int oldPid = (await c.RunsAsync("old", 1))[0].Status.Container.Pid;

@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Faults;
 

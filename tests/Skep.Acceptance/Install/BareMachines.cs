@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Install;
 
@@ -14,7 +13,7 @@ internal sealed class BareMachines : IAsyncDisposable
     public const string User = "admin";
 
     private const string Debootstrap = "/usr/sbin/debootstrap";
-    private static readonly string Script = Path.Combine(Programs.Repository, "tests/Skep.Acceptance/Install/bare-machines.sh");
+    private static readonly string Script = Path.Combine(Repository.Root, "tests/Skep.Acceptance/Install/bare-machines.sh");
 
     // Installing Debian takes minutes, so all machines of a run begin with one copy. Its process ends when this one does, and removes it.
     private static readonly Lazy<Task<string>> Base = new(MakeBaseAsync);

@@ -1,9 +1,6 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Install;
 
 /// <summary>The machines that the other tests of this directory install on.</summary>
-[FullOnly]
 public sealed class Bare_machines
 {
     [Fact]

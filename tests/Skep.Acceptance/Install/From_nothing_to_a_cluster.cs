@@ -1,9 +1,6 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Install;
 
 /// <summary>Bare machines become a cluster by one command each, take another build, and are left as they were.</summary>
-[FullOnly]
 public sealed class From_nothing_to_a_cluster(Packages packages) : IClassFixture<Packages>
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);

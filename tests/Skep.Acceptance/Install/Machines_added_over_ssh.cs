@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Install;
@@ -8,7 +7,6 @@ namespace Skep.Acceptance.Install;
 /// <c>node add</c> over a real ssh server, and the package by curl. A stand-in for <c>sudo</c> takes the place of <c>swarmd install</c>, so
 /// that nothing is installed on the machine that tests: it waits for the daemon that the test starts with the settings it was given.
 /// </summary>
-[FullOnly]
 public sealed class Machines_added_over_ssh(OneNode nodes) : IClassFixture<OneNode>, IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
@@ -30,7 +28,7 @@ public sealed class Machines_added_over_ssh(OneNode nodes) : IClassFixture<OneNo
         await using SshServer ssh = await MachineAsync(Path.Combine(c.Directory, "added"));
         string[] command =
         [
-            "--socket", c.Socket, "node", "add", $"ssh://root@127.0.0.1:{ssh.Port}", $"ssh://127.0.0.1:{SkepCluster.FreePort()}",
+            "--socket", c.Socket, "node", "add", $"ssh://root@127.0.0.1:{ssh.Port}", $"ssh://127.0.0.1:{Ports.Free()}",
             "--join-addr", c.Address, "--", "--state-dir", Path.Combine(c.Directory, "added"),
         ];
 

@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Install;
 
 /// <summary>The packages of the binaries under test, built once for the tests of a class.</summary>
@@ -46,7 +44,7 @@ public sealed class Packages : IDisposable
         try
         {
             _ = (await Shell.RunAsync(
-                Path.Combine(Programs.Repository, "eng/package.sh"),
+                Path.Combine(Repository.Root, "eng/package.sh"),
                 [programs, directory],
                 environment: environment,
                 timeout: TimeSpan.FromMinutes(5))).Ok;

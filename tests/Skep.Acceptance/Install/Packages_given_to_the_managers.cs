@@ -4,13 +4,11 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Skep.Acceptance.Harness;
 using Skep.V1;
 
 namespace Skep.Acceptance.Install;
 
 /// <summary>The leader keeps packages that somebody brings, whichever manager is asked.</summary>
-[FullOnly]
 public sealed class Packages_given_to_the_managers(ThreeManagers managers) : IClassFixture<ThreeManagers>, IAsyncDisposable
 {
     private const int PieceBytes = 1024 * 1024;

@@ -1,10 +1,8 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Install;
 
 /// <summary>What the packages bring to a machine that has nothing of Skep, and what is left when they go.</summary>
-[FullOnly]
 public sealed class Packages_on_a_bare_machine(Packages packages) : IClassFixture<Packages>
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
@@ -59,7 +57,7 @@ public sealed class Packages_on_a_bare_machine(Packages packages) : IClassFixtur
     public async Task An_RPM_runs_a_service_until_it_is_erased()
     {
         string deb = await packages.DebAsync(), directory = Directory.CreateTempSubdirectory("skep-rpm-").FullName;
-        _ = (await Shell.RunAsync(Path.Combine(Programs.Repository, "eng/rpm.sh"), [deb, directory], timeout: Timeout)).Ok;
+        _ = (await Shell.RunAsync(Path.Combine(Repository.Root, "eng/rpm.sh"), [deb, directory], timeout: Timeout)).Ok;
         await using BareMachines machines = await BareMachines.StartAsync();
         BareMachine machine = machines[0];
         machine.CopyIn(Directory.GetFiles(directory, "skep-*.x86_64.rpm").Single(), "/root/skep.rpm");

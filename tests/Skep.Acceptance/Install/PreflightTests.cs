@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Managers.Storms;
 using Skep.TestEngine;
 
@@ -14,7 +13,7 @@ public sealed class PreflightTests(OneNode node) : IClassFixture<OneNode>, IAsyn
 {
     private readonly string _directory = Path.Combine(Path.GetTempPath(), "skep-preflight-" + Path.GetRandomFileName());
 
-    private string[] Usual => At($"127.0.0.1:{SkepCluster.FreePort()}");
+    private string[] Usual => At($"127.0.0.1:{Ports.Free()}");
 
     // Nothing was made that would have to be removed.
     public async ValueTask DisposeAsync()
@@ -68,7 +67,7 @@ public sealed class PreflightTests(OneNode node) : IClassFixture<OneNode>, IAsyn
     public async Task Reports_what_responds_where_a_manager_should()
     {
         SkepCluster c = await node.GetAsync();
-        string nobody = $"127.0.0.1:{SkepCluster.FreePort()}";
+        string nobody = $"127.0.0.1:{Ports.Free()}";
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
         Task greeting = GreetAsync(other);
@@ -117,7 +116,7 @@ public sealed class PreflightTests(OneNode node) : IClassFixture<OneNode>, IAsyn
         await SaysAsync(
             "ERROR rights: user nobody cannot write to /root/swarmd. Run with sudo, or choose --state-dir ~/.local/share/swarmd",
             1,
-            At($"127.0.0.1:{SkepCluster.FreePort()}", "/root/swarmd"),
+            At($"127.0.0.1:{Ports.Free()}", "/root/swarmd"),
             ["setpriv", "--reuid", "nobody", "--regid", "nogroup", "--clear-groups"]);
     }
 

@@ -1,9 +1,6 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Install;
 
 /// <summary>Nehalem has no AVX. qemu64, the default of many virtual machines, also lacks SSE4.2 with its instruction for CRC-32C.</summary>
-[FullOnly]
 public sealed class Processors_without_AVX2
 {
     [Fact]
@@ -38,7 +35,7 @@ public sealed class Processors_without_AVX2
         Assert.Equal("honey\n", await c.OkAsync("streams", "consume", "orders", "--server", streams));
     }
 
-    private static string FreeAddress() => $"127.0.0.1:{SkepCluster.FreePort()}";
+    private static string FreeAddress() => $"127.0.0.1:{Ports.Free()}";
 
     private static string Emulated(SkepCluster c, string processor)
     {

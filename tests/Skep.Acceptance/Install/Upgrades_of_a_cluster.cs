@@ -1,10 +1,8 @@
-using Skep.Acceptance.Harness;
 using Skep.Api;
 
 namespace Skep.Acceptance.Install;
 
 /// <summary><c>swarmctl cluster upgrade</c>, on nodes that each have their own binaries.</summary>
-[FullOnly]
 public sealed class Upgrades_of_a_cluster
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Streams;
 
 namespace Skep.Acceptance.Managers;

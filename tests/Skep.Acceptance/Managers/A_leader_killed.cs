@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Docker.Swarmkit.V1;
 using Grpc.Net.Client;
-using Skep.Acceptance.Harness;
 using Skep.V1;
 
 namespace Skep.Acceptance.Managers;

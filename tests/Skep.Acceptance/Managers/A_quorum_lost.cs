@@ -1,6 +1,5 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Managers;
 

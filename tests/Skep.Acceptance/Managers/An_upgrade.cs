@@ -1,20 +1,18 @@
 using System.Diagnostics;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Coordination.Client;
 using Skep.Jute;
 
 namespace Skep.Acceptance.Managers;
 
 /// <summary>Managers of the latest release are stopped and started as this build, one after another.</summary>
-[FullOnly]
 public sealed class An_upgrade
 {
     [Fact]
     public async Task Of_one_manager_after_another_ends_no_task_and_no_session_and_loses_no_write()
     {
-        string[] servers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{SkepCluster.FreePort()}")];
-        await using var c = new SkepCluster { Program = Programs.EarlierSwarmd };
+        string[] servers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{Ports.Free()}")];
+        await using var c = new SkepCluster { Program = Release.V0_2.Swarmd };
         await c.FoundAsync("--coordination", servers[0]);
 
         // On a busy machine a restart may take longer than three default heartbeats, after which the node's tasks are replaced.

@@ -1,13 +1,11 @@
 using System.Buffers.Binary;
 using Confluent.Kafka;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Streams;
 using Skep.Kafka;
 
 namespace Skep.Acceptance.Managers;
 
 /// <summary>Three managers of the latest release, which are brokers, become this build one after another while clients work.</summary>
-[FullOnly]
 public sealed class An_upgrade_of_brokers
 {
     private const string Topic = "steady";
@@ -17,7 +15,7 @@ public sealed class An_upgrade_of_brokers
     [Fact]
     public async Task Loses_no_record_while_each_build_leads_the_other_and_a_node_goes_back_to_the_release()
     {
-        await using SkepCluster c = await Brokers.StartAsync(3, program: Programs.EarlierSwarmd);
+        await using SkepCluster c = await Brokers.StartAsync(3, program: Release.V0_2.Swarmd);
         (Daemon one, Daemon two, Daemon three) = (c.Daemons[0], c.Daemons[1], c.Daemons[2]);
         await Brokers.OkAsync(c, "create", Topic, "--partitions", $"{Partitions}", "--replicas", "3");
         await using var traffic = new SteadyTraffic(
@@ -28,7 +26,7 @@ public sealed class An_upgrade_of_brokers
         [
             (one, Programs.Swarmd),
             (two, Programs.Swarmd),
-            (one, Programs.EarlierSwarmd),
+            (one, Release.V0_2.Swarmd),
             (three, Programs.Swarmd),
         ];
         foreach ((Daemon node, string program) in steps)
@@ -40,7 +38,7 @@ public sealed class An_upgrade_of_brokers
         // The release has led the managers; this build leads them too while a released node is left.
         while (await c.LeaderAsync() == one)
         {
-            await RestartAsync(c, one, Programs.EarlierSwarmd);
+            await RestartAsync(c, one, Release.V0_2.Swarmd);
             await EachBrokerLeadsAsync(c, traffic);
         }
         Assert.Contains("needs all managers and brokers upgraded", (await CreateCompactedAsync(c)).Errors, StringComparison.Ordinal);
@@ -53,7 +51,7 @@ public sealed class An_upgrade_of_brokers
             Assert.Equal(Partitions * traffic.Written, RecordsOnDisk(node));
         }
         string[] released = ["streams", "consume", Topic, "--server", Brokers.AllOf(c)];
-        Assert.Equal(Partitions * traffic.Written, (await Shell.RunAsync(Programs.EarlierSwarmctl, released)).Ok.Count('\n'));
+        Assert.Equal(Partitions * traffic.Written, (await Shell.RunAsync(Release.V0_2.Swarmctl, released)).Ok.Count('\n'));
         await Wait.Until("compaction is available", async () => (await CreateCompactedAsync(c)).Exit == 0, c.LogsAsync);
         await CommitsATransactionAsync(c, before: Partitions * traffic.Written);
     }

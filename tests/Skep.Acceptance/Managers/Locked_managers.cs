@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Managers;
 
@@ -66,7 +65,7 @@ public sealed partial class Locked_managers
     private static async Task<Daemon> JoinAsync(SkepCluster c, string name)
     {
         string token = ManagerToken().Match(await c.OkAsync("cluster", "inspect", "default")).Groups[1].Value;
-        return c.Join(name, token, "--listen-remote-api", $"127.0.0.1:{SkepCluster.FreePort()}");
+        return c.Join(name, token, "--listen-remote-api", $"127.0.0.1:{Ports.Free()}");
     }
 
     // Nothing of it can be read without the unlock key, nor by the data key that lay beside it before.

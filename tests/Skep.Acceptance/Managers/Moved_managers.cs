@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Skep.Acceptance.Harness;
 using Skep.Coordination.Client;
 
 namespace Skep.Acceptance.Managers;
@@ -14,7 +13,7 @@ public sealed class Moved_managers
     [Fact]
     public async Task One_hint_each_and_writes_continue_nothing_is_lost_and_everybody_is_told_the_new_addresses()
     {
-        string[] servers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{SkepCluster.FreePort()}")];
+        string[] servers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{Ports.Free()}")];
         await using var c = new SkepCluster();
         await c.FoundAsync("--coordination", servers[0]);
         string token = await c.ManagerTokenAsync();
@@ -102,7 +101,7 @@ public sealed class Moved_managers
     {
         for (int i = 0; i < managers.Length; i++)
         {
-            managers[i].Set("--listen-remote-api", $"127.0.1.{i + 1}:{SkepCluster.FreePort()}");
+            managers[i].Set("--listen-remote-api", $"127.0.1.{i + 1}:{Ports.Free()}");
         }
     }
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Confluent.Kafka;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Skep.Acceptance.Harness;
 using Skep.Coordination.Client;
 using Skep.V1;
 
@@ -42,7 +41,7 @@ public sealed class Rows_that_managers_list
     [Fact]
     public async Task Coordination_shows_only_what_anyone_may_read()
     {
-        string address = $"127.0.0.1:{SkepCluster.FreePort()}";
+        string address = $"127.0.0.1:{Ports.Free()}";
         await using SkepCluster c = await SkepCluster.StartAsync(workers: 0, flags: ["--coordination", address]);
         await using CoordinationClient client = await CoordinationClient.ConnectAsync(address, Ct);
         await client.AddAuthAsync(AuthInfo.Digest("ann", "secret"), Ct);
@@ -72,9 +71,9 @@ public sealed class Rows_that_managers_list
     [Fact]
     public async Task Streams_show_brokers_sizes_and_consumer_groups()
     {
-        string address = $"127.0.0.1:{SkepCluster.FreePort()}";
+        string address = $"127.0.0.1:{Ports.Free()}";
         await using SkepCluster c = await SkepCluster.StartAsync(
-            workers: 0, flags: ["--streams", address, "--streams-peers", $"127.0.0.1:{SkepCluster.FreePort()}"]);
+            workers: 0, flags: ["--streams", address, "--streams-peers", $"127.0.0.1:{Ports.Free()}"]);
         using IProducer<Null, string> producer = new ProducerBuilder<Null, string>([new("bootstrap.servers", address)]).Build();
         DeliveryResult<Null, string> sent = await producer.ProduceAsync("orders", new() { Value = "one" }, Ct);
         using IConsumer<Null, string> consumer =

@@ -1,19 +1,17 @@
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Streams;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Managers;
 
 /// <summary><c>swarmctl streams</c> and <c>coordination</c> without <c>--server</c>, on a cluster with unusual ports.</summary>
-[FullOnly]
 public sealed class Servers_that_commands_find
 {
     [Fact]
     public async Task Are_those_that_the_control_socket_names_also_over_ssh_and_with_managers_of_the_latest_release()
     {
         Assert.SkipWhen(SshServer.WhyNot is not null, SshServer.WhyNot ?? "");
-        string[] servers = [.. Enumerable.Range(0, 2).Select(_ => $"127.0.0.1:{SkepCluster.FreePort()}")];
-        await using var c = new SkepCluster { Program = Programs.EarlierSwarmd };
+        string[] servers = [.. Enumerable.Range(0, 2).Select(_ => $"127.0.0.1:{Ports.Free()}")];
+        await using var c = new SkepCluster { Program = Release.V0_2.Swarmd };
         await c.FoundAsync(["--coordination", servers[0], .. Brokers.Flags()]);
         c.Program = Programs.Swarmd;
         Daemon second = c.JoinManager("node-2", await c.ManagerTokenAsync(), ["--coordination", servers[1], .. Brokers.Flags()]);
@@ -26,7 +24,7 @@ public sealed class Servers_that_commands_find
                 async () => await c.OkAsync("coordination", "get", "/zookeeper/config", "--server", server) is var config
                     && servers.All(s => config.Contains(s, StringComparison.Ordinal)));
         }
-        await using SshServer ssh = await SshServer.StartAsync(Path.GetDirectoryName(Programs.EarlierSwarmctl)!);
+        await using SshServer ssh = await SshServer.StartAsync(Path.GetDirectoryName(Release.V0_2.Swarmctl)!);
         string remote = $"ssh://root@127.0.0.1:{ssh.Port}{second.Socket}";
         Task<Said> RunAsync(string socket, string? input, params string[] arguments) => Shell.RunAsync(
             Programs.Swarmctl,

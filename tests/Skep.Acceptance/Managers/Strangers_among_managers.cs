@@ -4,7 +4,6 @@ using System.Security.Cryptography;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Managers;
 

@@ -1,33 +1,17 @@
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Managers;
 
 /// <summary>
-/// The guide's first steps on three managers, the leader of which is killed (-9) after each command and started again: with redis where
-/// a container engine can run, else with processes.
+/// The guide's first steps on three managers, the leader of which is killed (-9) after each command and started again.
 /// </summary>
 public sealed class The_transcript
 {
     [Fact]
-    public Task Goes_through_whichever_leader_dies_between_two_commands() =>
-        DockerEngine.WhyNot is null && File.Exists("/usr/bin/redis-server") ? WithRedisAsync() : WithProcessesAsync();
-
-    private static async Task WithProcessesAsync()
-    {
-        await using SkepCluster c = await SkepCluster.StartManagersAsync(3);
-        await GoAsync(
-            c,
-            ["--runtime", "process", "--command", "/bin/sh", "--args", "-c,\"exec sleep 111111\""],
-            ["--args", "-c,\"exec sleep 222222\""],
-            ["--args", "-c,\"exec sleep 333333\""],
-            (task, version) => task.Spec.Generic is not null && Posix.Read($"/proc/{task.Status.Container.Pid}/cmdline").Contains(
-                $"{version}{version}{version}", StringComparison.Ordinal));
-    }
-
-    private static async Task WithRedisAsync()
+    [Needs(Need.Docker, "redis-server")]
+    public async Task Goes_through_whichever_leader_dies_between_two_commands()
     {
         Programs.Need();
         await using DockerEngine engine = await DockerEngine.StartAsync();

@@ -1,20 +1,18 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Coordination.Client;
 
 namespace Skep.Acceptance.Managers;
 
 /// <summary>Managers of the latest release and of this build that stay in one cluster for a while.</summary>
-[FullOnly]
 public sealed class Two_builds_in_one_cluster
 {
-    private readonly string[] _servers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{SkepCluster.FreePort()}")];
+    private readonly string[] _servers = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{Ports.Free()}")];
     private int _services;
 
     [Fact]
     public async Task Each_leads_the_other_and_all_managers_can_go_back_to_the_earlier_one()
     {
-        await using var c = new SkepCluster { Program = Programs.EarlierSwarmd };
+        await using var c = new SkepCluster { Program = Release.V0_2.Swarmd };
         await c.FoundAsync("--coordination", _servers[0]);
         string token = await c.ManagerTokenAsync();
         Daemon one = c.Manager;
@@ -26,14 +24,14 @@ public sealed class Two_builds_in_one_cluster
 
         await AgainAsync(c, one, Programs.Swarmd);
         await WorksAsync(c, one, three);
-        c.Program = Programs.EarlierSwarmd;
+        c.Program = Release.V0_2.Swarmd;
         c.Join("worker", await c.WorkerTokenAsync());
         await c.ReadyAsync(4);
 
-        await AgainAsync(c, one, Programs.EarlierSwarmd);
+        await AgainAsync(c, one, Release.V0_2.Swarmd);
         await WorksAsync(c, one, two);
 
-        await AgainAsync(c, three, Programs.EarlierSwarmd);
+        await AgainAsync(c, three, Release.V0_2.Swarmd);
         await WorksAsync(c, one, two, three);
     }
 
@@ -50,7 +48,7 @@ public sealed class Two_builds_in_one_cluster
             string name = $"through-{manager.Name}-{++_services}";
             await c.WrittenAsync(() => c.CreateAsync(name, "exec sleep 100000"));
             await c.RunsAsync(name, 1);
-            foreach (string program in (string[])[Programs.Swarmctl, Programs.EarlierSwarmctl])
+            foreach (string program in (string[])[Programs.Swarmctl, Release.V0_2.Swarmctl])
             {
                 string nodes = (await Shell.RunAsync(
                     program, ["node", "ls"], environment: new Dictionary<string, string> { ["SWARM_SOCKET"] = manager.Socket })).Ok;

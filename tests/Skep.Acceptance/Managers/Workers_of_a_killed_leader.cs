@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Peers;
 using Skep.TestEngine;
 
@@ -42,7 +41,7 @@ public sealed class Workers_of_a_killed_leader
         string token = await c.ManagerTokenAsync();
         foreach (string name in (string[])["node-2", "node-3"])
         {
-            c.Join(name, token, "--listen-remote-api", $"{network.Outside}:{SkepCluster.FreePort()}");
+            c.Join(name, token, "--listen-remote-api", $"{network.Outside}:{Ports.Free()}");
         }
         await c.ReachableAsync(3);
         (await Docker_Engine_as_worker.DockerAsync(

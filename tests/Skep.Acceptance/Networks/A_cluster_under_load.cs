@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Networks;
@@ -192,23 +191,26 @@ public sealed class A_cluster_under_load(A_cluster_under_load.Fixture fixture) :
         "nft flush chain inet skep $(nft list table inet skep | awk '/chain/ { name = $2 } /nat hook prerouting/ { print name; exit }')")]
     [InlineData("for link in /sys/class/net/sk-v* sk-transit; do ip link del ${link##*/}; done")]
     [InlineData("while ip rule del priority 90 2>/dev/null; do :; done; ip route flush table all dev sk-transit")]
-    [InlineData("iptables -F DOCKER-USER; iptables -A DOCKER-USER -j RETURN")]
+    [InlineData("iptables -F DOCKER-USER")]
     public Task Repairs_a_change_to_the_kernel(string change) => IsRepairedAsync(change, state: null);
 
     [Fact]
     public async Task Repairs_a_reload_of_the_firewall()
     {
+        const string Save = "for v in '' 6; do ip${v}tables-save >/run/rules$v; done";
+        const string Restore = "for v in '' 6; do ip${v}tables-restore </run/rules$v; done";
+
         // Restoring creates the built-in chains that were not in use.
-        await _c[2].Machine.RunAsync("iptables-save >/run/rules; iptables-restore </run/rules");
+        await _c[2].Machine.RunAsync($"{Save}; {Restore}");
         string before = await StateAsync(_c[2]);
-        await IsRepairedAsync("iptables-save | grep -v -e skep -e connmark >/run/rules; nft flush ruleset", state: "");
+        await IsRepairedAsync($"{Save}; sed -i '/skep\\|connmark/d' /run/rules /run/rules6; nft flush ruleset", state: "");
 
         // The engine restores its rules only when it restarts, and cannot create a network without them.
         await _c.CreateNetworkAsync("late");
         await _c.CreateEchoAsync("late", "--network", "late", "--restart-condition", "none", _c[2].Only);
         await _c.UntilPrintsAsync("(?s)firewall rules are missing.*Restart the container engine on node-2", "service", "why", "late");
         await _c.RemoveAsync("late");
-        await IsRepairedAsync("iptables-restore </run/rules", before);
+        await IsRepairedAsync(Restore, before);
     }
 
     [Fact]
@@ -262,7 +264,6 @@ public sealed class A_cluster_under_load(A_cluster_under_load.Fixture fixture) :
     }
 
     [Fact]
-    [FullOnly]
     public async Task Recovers_from_a_restart_of_an_engine()
     {
         await using Traffic others = new((_clients[0].Network, _web[0].AddressOn("front"), Port));
@@ -277,7 +278,6 @@ public sealed class A_cluster_under_load(A_cluster_under_load.Fixture fixture) :
     }
 
     [Fact]
-    [FullOnly]
     public async Task Stops_sending_to_a_dead_node_and_uses_it_again_after_its_reboot()
     {
         await using Traffic others = new((_clients[0].Network, _web[0].AddressOn("front"), Port));

@@ -2,7 +2,6 @@ using Skep.TestEngine;
 
 namespace Skep.Acceptance.Networks;
 
-[FullOnly]
 public sealed class A_node_with_a_full_disk
 {
     [Fact]

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Networks;
@@ -32,8 +31,14 @@ internal sealed class LanCluster : IAsyncDisposable
     /// <param name="program">The swarmd, if not this build's.</param>
     /// <param name="ipv6">Whether the manager listens on its IPv6 address.</param>
     /// <param name="managers">How many of the nodes are managers.</param>
+    /// <param name="lastEngine">The engine of the last node, if not a current one.</param>
     public static async Task<LanCluster> StartAsync(
-        int nodes, Func<LanMachine, string[]>? flagsOf = null, string? program = null, bool ipv6 = false, int managers = 1)
+        int nodes,
+        Func<LanMachine, string[]>? flagsOf = null,
+        string? program = null,
+        bool ipv6 = false,
+        int managers = 1,
+        EngineBuild? lastEngine = null)
     {
         Programs.Need();
         Assert.SkipWhen(Lan.WhyNot is not null, Lan.WhyNot ?? "");
@@ -41,16 +46,19 @@ internal sealed class LanCluster : IAsyncDisposable
         try
         {
             cluster.Skep.Program = program ?? Programs.Swarmd;
-            foreach (LanMachine machine in await Task.WhenAll(Enumerable.Range(1, nodes).Select(n => cluster.AddMachineAsync($"node-{n}"))))
+            LanMachine[] machines = await Task.WhenAll(
+                Enumerable.Range(1, nodes).Select(n => cluster.AddMachineAsync($"node-{n}", n == nodes ? lastEngine : null)));
+            foreach (LanMachine machine in machines)
             {
                 await cluster.JoinAsync(machine, flagsOf?.Invoke(machine) ?? []);
             }
             await (nodes > 0 ? cluster.Skep.ReachableAsync(managers) : Task.CompletedTask);
             return cluster;
         }
-        catch
+        catch (Exception e)
         {
             await cluster.DisposeAsync();
+            SetupTimeoutException.ThrowIfTimeout(e);
             throw;
         }
     }
@@ -62,10 +70,10 @@ internal sealed class LanCluster : IAsyncDisposable
         [.. addresses.OrderBy(static a => $"{a}", StringComparer.Ordinal)];
 
     /// <summary>Adds a machine with an engine that has the images busybox and <see cref="EchoServer.Image"/>.</summary>
-    public async Task<LanMachine> AddMachineAsync(string name)
+    public async Task<LanMachine> AddMachineAsync(string name, EngineBuild? engine = null)
     {
         LanMachine machine = await Lan.AddAsync(name);
-        await EchoServer.ImportAsync(await machine.StartEngineAsync());
+        await EchoServer.ImportAsync(await machine.StartEngineAsync(engine));
         return machine;
     }
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Networks;

@@ -1,6 +1,5 @@
 using System.Net;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Networks;

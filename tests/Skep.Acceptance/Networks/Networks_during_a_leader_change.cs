@@ -1,5 +1,4 @@
 using System.Net;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Networks;

@@ -1,15 +1,13 @@
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Networks;
 
-[FullOnly]
 public sealed class Published_ports_after_an_upgrade
 {
     [Fact]
     public async Task Respond_only_on_nodes_with_a_task_until_their_owner_changes_that()
     {
-        await using LanCluster c = await LanCluster.StartAsync(2, program: Programs.EarlierSwarmd);
+        await using LanCluster c = await LanCluster.StartAsync(2, program: Release.V0_2.Swarmd);
         LanTask task = (await c.StartEchoAsync("earlier", 1, [c[2].Only, .. Reachability.Publish(8080)]))[0];
         string before = await c[2].Machine.KernelStateAsync();
         foreach (LanNode node in c.Nodes)

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Networks;

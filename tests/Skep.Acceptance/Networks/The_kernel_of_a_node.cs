@@ -1,4 +1,3 @@
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Networks;
@@ -13,6 +12,10 @@ public sealed class The_kernel_of_a_node
 
         // Both the engine and Skep leave forwarding on, and with it the kernel adds an anycast route for the uplink.
         await Task.WhenAll(machines.Select(static m => m.RunAsync("echo 1 >/proc/sys/net/ipv6/conf/all/forwarding")));
+
+        // The engine creates its raw tables for the first container, and leaves them empty.
+        const string CreateRawTables = "for v in '' 6; do ip${v}tables -t raw -A PREROUTING; ip${v}tables -t raw -F; done";
+        await Task.WhenAll(machines.Select(static m => m.RunAsync(CreateRawTables)));
         string[] before = await Task.WhenAll(machines.Select(static m => m.KernelStateAsync()));
         foreach (LanMachine machine in machines)
         {

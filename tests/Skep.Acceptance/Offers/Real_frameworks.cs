@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Peers;
 using Skep.Api;
 using Skep.Coordination.Client;
@@ -10,17 +9,16 @@ using static Skep.Acceptance.Offers.TestFrameworks;
 namespace Skep.Acceptance.Offers;
 
 [Collection(nameof(TestFrameworks))]
-[FullOnly]
 public sealed class Real_frameworks
 {
     [Fact]
     public async Task Find_the_leader_and_keep_all_their_tasks_when_it_is_killed()
     {
         await using var c = new SkepCluster();
-        await c.FoundAsync([.. Port(), "--coordination", $"{SkepCluster.FreePort()}"]);
+        await c.FoundAsync([.. Port(), "--coordination", $"{Ports.Free()}"]);
         string token = await c.ManagerTokenAsync();
-        c.JoinManager("node-2", token, [.. Port(), "--coordination", $"{SkepCluster.FreePort()}"]);
-        c.JoinManager("node-3", token, [.. Port(), "--coordination", $"{SkepCluster.FreePort()}"]);
+        c.JoinManager("node-2", token, [.. Port(), "--coordination", $"{Ports.Free()}"]);
+        c.JoinManager("node-3", token, [.. Port(), "--coordination", $"{Ports.Free()}"]);
         await c.ReachableAsync(3);
         await c.ReadyAsync(3);
         await c.OkAsync("role", "set", "batch", "--limit-cpu", "1.5");
@@ -125,7 +123,7 @@ public sealed class Real_frameworks
         Programs.Need();
         using var network = NetworkNamespace.Create();
         await using var c = new SkepCluster(network.Outside);
-        string address = $"{network.Outside}:{SkepCluster.FreePort()}";
+        string address = $"{network.Outside}:{Ports.Free()}";
         await c.FoundAsync("--offers", address, "--offers-tls");
         await c.ReadyAsync(1);
         string password = "";

@@ -1,11 +1,9 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 using Skep.Api;
 
 namespace Skep.Acceptance.Offers;
 
-[FullOnly]
 public sealed class Tasks_of_known_frameworks
 {
     [Fact]
@@ -16,7 +14,7 @@ public sealed class Tasks_of_known_frameworks
         await c.CreateNetworkAsync("ci");
         await c.UntilPrintsAsync(@"skep\.data-path\b[^.]", "node", "inspect", "node-1");
         await c.UntilAsync("the node has its engine", async () => NodeTraits.HasEngine((await c.Skep.NodeAsync("node-1")).Description));
-        string script = Path.Combine(Programs.Repository, "tests/Skep.Acceptance/Offers/clients/shapes.py");
+        string script = Path.Combine(Repository.Root, "tests/Skep.Acceptance/Offers/clients/shapes.py");
         string[] enter = c[1].Machine.Wrapper;
 
         Said said = await Shell.RunAsync(enter[0], [.. enter[1..], "/usr/bin/python3", script, "5050"], timeout: TimeSpan.FromMinutes(2));

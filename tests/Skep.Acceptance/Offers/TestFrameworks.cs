@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Offers;
 
 /// <summary>Runs the frameworks that judge the scheduler API.</summary>
@@ -8,12 +6,12 @@ internal static class TestFrameworks
     /// <summary>What npm's framework prints if its task starts, sends its word, and is killed.</summary>
     public const string WholeLife = "TASK_STARTING\nTASK_RUNNING\n{{honey}}\nTASK_KILLED\n";
 
-    private static readonly string Clients = Path.Combine(Programs.Repository, "tests/Skep.Acceptance/Offers/clients");
+    private static readonly string Clients = Path.Combine(Repository.Root, "tests/Skep.Acceptance/Offers/clients");
     private static readonly string Sample =
-        Path.Combine(Programs.Repository, "docs/samples/BatchFramework/bin/Release/net10.0/BatchFramework");
+        Path.Combine(Repository.Root, "docs/samples/BatchFramework/bin/Release/net10.0/BatchFramework");
 
     /// <summary>The flag for a free loopback port.</summary>
-    public static string[] Port() => ["--offers", $"{SkepCluster.FreePort()}"];
+    public static string[] Port() => ["--offers", $"{Ports.Free()}"];
 
     /// <summary>npm's mesos-framework, which speaks JSON.</summary>
     public static async Task<string> NpmAsync(SkepCluster c, Daemon manager, string kind)

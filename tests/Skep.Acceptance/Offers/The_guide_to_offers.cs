@@ -1,10 +1,7 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Offers;
 
 // The guide may build the sample again, which other tests must not run meanwhile.
 [Collection(nameof(TestFrameworks))]
-[FullOnly]
 public sealed class The_guide_to_offers
 {
     [Fact]

@@ -1,6 +1,5 @@
 using Docker.Swarmkit.V1;
 using Grpc.Net.Client;
-using Skep.Acceptance.Harness;
 using Skep.V1;
 
 namespace Skep.Acceptance.Operating;
@@ -10,9 +9,9 @@ public sealed class A_lagging_consumer_group
     [Fact]
     public async Task Scales_its_service_up_and_its_topic_shows_the_latest_records()
     {
-        string server = $"127.0.0.1:{SkepCluster.FreePort()}";
+        string server = $"127.0.0.1:{Ports.Free()}";
         await using SkepCluster c =
-            await SkepCluster.StartManagersAsync(1, 0, "--streams", server, "--streams-peers", $"127.0.0.1:{SkepCluster.FreePort()}");
+            await SkepCluster.StartManagersAsync(1, 0, "--streams", server, "--streams-peers", $"127.0.0.1:{Ports.Free()}");
         string[] create = ["streams", "create", "orders", "--partitions", "1", "--server", server];
         await Wait.Until("the broker takes a topic", async () => (await c.CtlAsync(create)).Exit == 0);
         await c.OkAsync("streams", "reset", "billing", "--topic", "orders", "--to", "0", "--server", server);

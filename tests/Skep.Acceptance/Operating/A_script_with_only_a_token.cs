@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Operating;
 
@@ -11,7 +10,7 @@ public sealed class A_script_with_only_a_token
     public async Task Deploys_its_stack_over_TLS_gets_the_right_exit_codes_and_reaches_nothing_else()
     {
         await using var c = new SkepCluster();
-        string address = $"127.0.0.1:{SkepCluster.FreePort()}";
+        string address = $"127.0.0.1:{Ports.Free()}";
         string In(string name) => Path.Combine(c.Directory, name);
         string[] selfSigned = ["req", "-x509", "-nodes", "-subj", "/CN=skep", "-addext", "subjectAltName=IP:127.0.0.1"];
         _ = (await Shell.RunAsync("openssl", [.. selfSigned, "-keyout", In("key"), "-out", In("crt")])).Ok;

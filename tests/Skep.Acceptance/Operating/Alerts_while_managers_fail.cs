@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 using Docker.Swarmkit.V1;
 using Grpc.Net.Client;
 using Skep.Acceptance.Faults.Silence;
-using Skep.Acceptance.Harness;
 using Skep.Api;
 
 namespace Skep.Acceptance.Operating;
@@ -46,7 +45,7 @@ public sealed class Alerts_while_managers_fail
         Assert.Equal(2, hook.Messages.Count(static m => (string?)m["kind"] == "service"));
     }
 
-    private static string[] Metrics() => ["--listen-metrics", $"127.0.0.1:{SkepCluster.FreePort()}"];
+    private static string[] Metrics() => ["--listen-metrics", $"127.0.0.1:{Ports.Free()}"];
 
     private static async Task TheHangingReceiverIsReportedAsync(SkepCluster c)
     {

@@ -1,6 +1,5 @@
 using Docker.Swarmkit.V1;
 using Skep.Acceptance.Faults.Silence;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Operating;
 
@@ -9,7 +8,7 @@ public sealed class Two_teams_on_a_full_cluster
     [Fact]
     public async Task Learn_who_holds_it_and_divide_it_by_their_weights_with_preemption()
     {
-        await using SkepCluster c = await SkepCluster.StartManagersAsync(1, 0, "--listen-metrics", $"127.0.0.1:{SkepCluster.FreePort()}");
+        await using SkepCluster c = await SkepCluster.StartManagersAsync(1, 0, "--listen-metrics", $"127.0.0.1:{Ports.Free()}");
         string quarter = $"{(await c.NodeAsync("node-1")).Description.Resources.NanoCpus / 4e9}";
         Task CreateAsync(string team) =>
             c.CreateAsync(team, "exec sleep 1000", "--replicas", "4", "--cpu-reservation", quarter, "--label", $"skep.role={team}");

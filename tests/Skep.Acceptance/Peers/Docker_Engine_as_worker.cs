@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Peers;
@@ -19,7 +18,7 @@ public sealed class Docker_Engine_as_worker
         (await DockerAsync(engine, "swarm", "join", "--token", await c.WorkerTokenAsync(), c.Address)).Ok.ToString();
         await c.ReadyAsync(2);
         Node node = (await c.NodesAsync()).Single(n => n.Description.Hostname != "node-1");
-        Assert.StartsWith("20.", node.Description.Engine.EngineVersion, StringComparison.Ordinal);
+        Assert.Equal((await engine.GetAsync("/version")).GetProperty("Version").GetString(), node.Description.Engine.EngineVersion);
         Assert.Contains(node.Id, await c.OkAsync("node", "ls"), StringComparison.Ordinal);
 
         await c.OkAsync(

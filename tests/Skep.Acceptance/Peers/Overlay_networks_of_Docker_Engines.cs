@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Managers.Storms;
 using Skep.TestEngine;
 

@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Peers;
 
 public sealed class Raw_HTTP2_clients(OneNode node) : IClassFixture<OneNode>, IAsyncDisposable

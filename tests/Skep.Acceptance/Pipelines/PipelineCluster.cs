@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Streams;
 
 namespace Skep.Acceptance.Pipelines;

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Streams;
 
 namespace Skep.Acceptance.Pipelines;

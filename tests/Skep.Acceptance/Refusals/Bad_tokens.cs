@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Refusals;
 
 public sealed class Bad_tokens(OneNode node) : IClassFixture<OneNode>, IAsyncDisposable

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Refusals;
 
@@ -31,5 +30,5 @@ public sealed class Ports_of_another_cluster
         Array.ForEach(clients, client => client.Dispose());
     }
 
-    private static string Free() => $"127.0.0.1:{SkepCluster.FreePort()}";
+    private static string Free() => $"127.0.0.1:{Ports.Free()}";
 }

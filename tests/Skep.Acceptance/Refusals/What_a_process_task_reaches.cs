@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Refusals;
 
 /// <summary>A task on a manager calls that manager's own ports and sockets, as docs/operating/task-access.md lists them.</summary>
@@ -15,7 +13,7 @@ public sealed class What_a_process_task_reaches
     {
         string[] listeners = ["--streams", "--streams-peers", "--coordination", "--offers", "--console", "--listen-metrics"];
         await using SkepCluster c = await SkepCluster.StartAsync(
-            workers: 0, flags: [.. listeners.SelectMany(flag => new[] { flag, $"127.0.0.1:{SkepCluster.FreePort()}" })]);
+            workers: 0, flags: [.. listeners.SelectMany(flag => new[] { flag, $"127.0.0.1:{Ports.Free()}" })]);
         string At(string flag) => c.Manager.Flag(flag);
         string offers = $"http://{At("--offers")}";
         string subscribe = $"curl -si -m 5 -H 'Content-Type: application/json' -d '{Subscribe}' {offers}/api/v1/scheduler";

@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Routing;
 
 /// <summary>
@@ -50,7 +48,7 @@ public sealed class RouterCluster : ClusterFixture
             cluster.Join("node-2", token, RouterFlags());
             cluster.Join("node-3", token);
             await cluster.ReadyAsync(3);
-            int port = SkepCluster.FreePort();
+            int port = Ports.Free();
             await cluster.CreateAsync(
                 "shop",
                 Backend,
@@ -72,6 +70,6 @@ public sealed class RouterCluster : ClusterFixture
     private static string[] RouterFlags() =>
     [
         .. ((string[])["--router-http", "--router-https", "--listen-metrics"])
-            .SelectMany(static flag => (string[])[flag, $"127.0.0.1:{SkepCluster.FreePort()}"]),
+            .SelectMany(static flag => (string[])[flag, $"127.0.0.1:{Ports.Free()}"]),
     ];
 }

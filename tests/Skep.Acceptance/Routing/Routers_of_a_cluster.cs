@@ -1,7 +1,6 @@
 using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Acceptance.Faults.Silence;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Routing;
 
@@ -53,7 +52,7 @@ public sealed class Routers_of_a_cluster(RouterCluster fixture) : IClassFixture<
     public async Task Fail_a_revision_that_listens_on_the_wrong_port()
     {
         await UntilSaysAsync("healthy", "service", "revisions", "shop");
-        await _c.OkAsync("service", "update", "shop", "--env-add", $"PORT={SkepCluster.FreePort()}", "--detach=false");
+        await _c.OkAsync("service", "update", "shop", "--env-add", $"PORT={Ports.Free()}", "--detach=false");
         try
         {
             Assert.StartsWith("50", await GetAsync(_c.Manager), StringComparison.Ordinal);

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Grpc.Net.Client;
-using Skep.Acceptance.Harness;
 using Skep.V1;
 
 namespace Skep.Acceptance.Running;

@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Running;
@@ -47,7 +46,7 @@ public sealed class Commands_from_another_machine(ThreeNodes nodes) : IClassFixt
         await using SshServer ssh = await StartAsync();
 
         Said noDaemon = await RunAsync(ssh, $"ssh://127.0.0.1:{ssh.Port}/nowhere/swarmd.sock", null, "node", "ls");
-        Said noServer = await RunAsync(ssh, $"ssh://127.0.0.1:{SkepCluster.FreePort()}", null, "node", "ls");
+        Said noServer = await RunAsync(ssh, $"ssh://127.0.0.1:{Ports.Free()}", null, "node", "ls");
         Said noHost = await RunAsync(ssh, "ssh://", null, "node", "ls");
 
         Assert.Contains("cannot connect to /nowhere/swarmd.sock: no such file", noDaemon.Errors, StringComparison.Ordinal);

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Running;
 
@@ -96,7 +95,7 @@ public sealed class Connections_to_tasks(ThreeNodes nodes) : IClassFixture<Three
         await c.RunsAsync("port", 1);
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
-        int there = ((IPEndPoint)server.LocalEndpoint).Port, here = SkepCluster.FreePort();
+        int there = ((IPEndPoint)server.LocalEndpoint).Port, here = Ports.Free();
         Task echo = EchoBackwardsAsync(server);
 
         var start = new ProcessStartInfo(Programs.Swarmctl, ["port-forward", "port.1", $"{here}:{there}"])
@@ -138,7 +137,7 @@ public sealed class Connections_to_tasks(ThreeNodes nodes) : IClassFixture<Three
         string first = (await c.RunsAsync("moving", 1)).Single().Id;
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
-        int there = ((IPEndPoint)server.LocalEndpoint).Port, here = SkepCluster.FreePort();
+        int there = ((IPEndPoint)server.LocalEndpoint).Port, here = Ports.Free();
         var start = new ProcessStartInfo(Programs.Swarmctl, ["--socket", c.Socket, "port-forward", "moving", $"{here}:{there}"])
         {
             RedirectStandardOutput = true,

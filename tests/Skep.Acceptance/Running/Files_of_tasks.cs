@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Running;
 
 /// <summary><c>swarmctl task cp</c> copies as docker cp does, on whichever node the task runs.</summary>

@@ -1,8 +1,5 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Running;
 
-[FullOnly]
 public sealed class Homes_after_an_upgrade
 {
     private const string Sleep = "exec sleep 100000";
@@ -10,7 +7,7 @@ public sealed class Homes_after_an_upgrade
     [Fact]
     public async Task An_existing_service_keeps_its_working_directory_and_the_releases_supervisor_provides_homes()
     {
-        await using var c = new SkepCluster { Program = Programs.EarlierSwarmd };
+        await using var c = new SkepCluster { Program = Release.V0_2.Swarmd };
         await c.FoundAsync();
         await c.CreateAsync("earlier", Sleep);
         string before = (await c.RunsAsync("earlier", 1))[0].Id;

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Running;
@@ -11,7 +10,7 @@ public sealed class Images_from_a_registry : IAsyncLifetime
     private const string App = DockerRegistry.Domain + "/app";
     private const int DiskMiB = 300;
 
-    private readonly string _metrics = $"127.0.0.1:{SkepCluster.FreePort()}";
+    private readonly string _metrics = $"127.0.0.1:{Ports.Free()}";
     private NetworkNamespace? _net;
     private DockerRegistry? _registry;
     private DockerEngine? _engine;

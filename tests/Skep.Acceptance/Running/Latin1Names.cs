@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Running;
 
 /// <summary>What <c>task cp</c> does with names that are not UTF-8, for containers and processes alike.</summary>

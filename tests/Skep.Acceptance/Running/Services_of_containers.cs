@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Running;
@@ -102,13 +101,12 @@ public sealed class Services_of_containers(ContainerNodes nodes) : IClassFixture
     }
 
     [Fact]
-    [FullOnly]
     public async Task A_container_has_windows_and_gives_files()
     {
         (SkepCluster c, DockerEngine engine) = await nodes.GetAsync();
         await using UserScreen screen = await UserScreen.StartAsync();
         await engine.ImportAsync("frame", "latest", ImageTar.Frame);
-        string[] machine = ["--bind", "/usr:/usr:ro", "--bind", "/etc:/etc:ro"];
+        string[] machine = ["--bind", "/usr:/usr:ro"];
         const string Script = "xclock -title ticking & while [ ! -f /tmp/go ]; do sleep 0.1; done; exit 5";
         Task<Said> running = Shell.RunAsync(
             Programs.Swarmctl,

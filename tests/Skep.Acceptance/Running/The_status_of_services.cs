@@ -1,12 +1,11 @@
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Running;
 
 public sealed class The_status_of_services
 {
-    private readonly string _metrics = $"127.0.0.1:{SkepCluster.FreePort()}";
+    private readonly string _metrics = $"127.0.0.1:{Ports.Free()}";
 
     [Fact]
     public async Task A_crash_loop_is_unstable_while_its_task_runs_and_after_a_restart_of_the_manager()

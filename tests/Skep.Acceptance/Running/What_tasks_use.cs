@@ -1,5 +1,4 @@
 using Grpc.Net.Client;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 using Skep.V1;
 
@@ -19,7 +18,7 @@ public sealed class What_tasks_use
         Programs.Need();
         await using DockerEngine engine = await DockerEngine.StartAsync();
         await using var cluster = new SkepCluster();
-        string metrics = $"127.0.0.1:{SkepCluster.FreePort()}";
+        string metrics = $"127.0.0.1:{Ports.Free()}";
         string[] noDataPlane = ["--dataplane-socket", Path.Combine(cluster.Directory, "none.sock")];
         await cluster.FoundAsync(["--listen-metrics", metrics, .. noDataPlane]);
         cluster.Join("node-2", await cluster.WorkerTokenAsync(), ["--engine-addr", "unix://" + engine.Socket, .. noDataPlane]);

@@ -2,13 +2,11 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.WebSockets;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 
 namespace Skep.Acceptance.Running;
 
 /// <summary><c>swarmctl gui</c> brings the windows of applications in the cluster to the user's screen, and guards that screen.</summary>
-[FullOnly]
 public sealed class Windows_of_tasks(ThreeNodes nodes) : IClassFixture<ThreeNodes>, IAsyncDisposable
 {
     private static readonly string[] Sum = ["1", "2", "plus", "3", "equal"];

@@ -1,4 +1,3 @@
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 
 namespace Skep.Acceptance.Sites;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 using Skep.TestEngine;
 

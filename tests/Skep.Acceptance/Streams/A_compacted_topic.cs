@@ -1,8 +1,5 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Streams;
 
-[FullOnly]
 public sealed class A_compacted_topic(OneBroker broker) : IAsyncDisposable
 {
     private const string Topic = "latest-values";

@@ -1,4 +1,3 @@
-using Skep.Acceptance.Harness;
 using Skep.Kafka;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
 

@@ -1,10 +1,8 @@
 using Confluent.Kafka;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
 
 /// <summary>librdkafka's consumer moves from a cluster with TLS, logins and ACLs to a second one.</summary>
-[FullOnly]
 public sealed class A_group_that_moves_through_a_mirror(BrokerWithUsers source) : IClassFixture<BrokerWithUsers>
 {
     [Fact]

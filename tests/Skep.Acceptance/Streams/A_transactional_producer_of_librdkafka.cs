@@ -1,9 +1,7 @@
 using Confluent.Kafka;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
 
-[FullOnly]
 public sealed class A_transactional_producer_of_librdkafka
 {
     private const string Topic = "invoices";

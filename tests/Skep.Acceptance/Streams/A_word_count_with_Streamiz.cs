@@ -1,16 +1,14 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Confluent.Kafka;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
 
 /// <summary>Kafka Streams for .NET, with a repartition topic, a compacted changelog and exactly-once processing.</summary>
-[FullOnly]
 public sealed class A_word_count_with_Streamiz : IDisposable
 {
     private static readonly string[] Words = ["ant", "bee", "cat", "dog", "eel"];
-    private static readonly string Program = Path.Combine(Programs.Repository, "tests/Skep.WordCount/bin/Release/net10.0/Skep.WordCount");
+    private static readonly string Program = Path.Combine(Repository.Root, "tests/Skep.WordCount/bin/Release/net10.0/Skep.WordCount");
 
     private readonly ConcurrentQueue<string?> _log = [];
     private Process? _application;

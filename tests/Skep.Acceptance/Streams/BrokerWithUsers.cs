@@ -1,5 +1,4 @@
 using Skep.Acceptance.Coordination;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
 
@@ -16,7 +15,7 @@ public sealed class BrokerWithUsers : IAsyncLifetime
     private Certificates? _certificates;
 
     /// <summary>Where clients reach the broker.</summary>
-    public string Address { get; } = $"127.0.0.1:{SkepCluster.FreePort()}";
+    public string Address { get; } = $"127.0.0.1:{Ports.Free()}";
 
     /// <summary>The authority of the broker's certificate.</summary>
     public string AuthorityFile => _certificates!.AuthorityFile;
@@ -30,7 +29,7 @@ public sealed class BrokerWithUsers : IAsyncLifetime
         _certificates = new Certificates(_cluster.Directory, "hive");
         (string certificate, string key) = _certificates.Sign("CN=localhost");
         await _cluster.FoundAsync(
-            "--streams", Address, "--streams-peers", $"127.0.0.1:{SkepCluster.FreePort()}", "--streams-tls-cert", certificate,
+            "--streams", Address, "--streams-peers", $"127.0.0.1:{Ports.Free()}", "--streams-tls-cert", certificate,
             "--streams-tls-key", key, "--streams-tls-ca", AuthorityFile);
         foreach (string user in (string[])["writer", "reader", "admin"])
         {

@@ -1,4 +1,3 @@
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Managers.Storms;
 
 namespace Skep.Acceptance.Streams;
@@ -15,8 +14,8 @@ internal static class Brokers
     /// <summary>The flags of a broker with ports of its own.</summary>
     public static string[] Flags() =>
     [
-        "--streams", $"127.0.0.1:{SkepCluster.FreePort()}", "--streams-peers", $"127.0.0.1:{SkepCluster.FreePort()}",
-        "--listen-metrics", $"127.0.0.1:{SkepCluster.FreePort()}",
+        "--streams", $"127.0.0.1:{Ports.Free()}", "--streams-peers", $"127.0.0.1:{Ports.Free()}",
+        "--listen-metrics", $"127.0.0.1:{Ports.Free()}",
     ];
 
     /// <summary>Starts managers that are brokers, and waits until all of them serve.</summary>
@@ -27,14 +26,7 @@ internal static class Brokers
     {
         Programs.Need();
         flags ??= [];
-        var cluster = new SkepCluster { Program = program ?? Programs.Swarmd };
-        await cluster.FoundAsync([.. Flags(), .. flags]);
-        string token = await cluster.ManagerTokenAsync();
-        for (int i = 2; i <= managers; i++)
-        {
-            cluster.JoinManager($"node-{i}", token, [.. Flags(), .. flags]);
-        }
-        await cluster.ReachableAsync(managers);
+        SkepCluster cluster = await SkepCluster.StartManagersAsync(managers, 0, () => [.. Flags(), .. flags], program ?? Programs.Swarmd);
         await ServeAsync(cluster, managers);
         return cluster;
     }

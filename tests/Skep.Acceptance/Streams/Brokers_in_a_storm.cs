@@ -1,10 +1,8 @@
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Managers.Storms;
 
 namespace Skep.Acceptance.Streams;
 
 /// <summary>Three machines that are managers and brokers, with small segments. SKEP_STORM_SEED replays the schedule of faults.</summary>
-[FullOnly]
 public sealed class Brokers_in_a_storm
 {
     private const string Topic = "storm";
@@ -25,8 +23,7 @@ public sealed class Brokers_in_a_storm
     [Fact]
     public async Task Give_consumers_every_acknowledged_record_once_and_in_order_and_end_with_equal_replicas()
     {
-        int seed = int.TryParse(Environment.GetEnvironmentVariable("SKEP_STORM_SEED"), out int given)
-            ? given : Random.Shared.Next(1_000_000);
+        int seed = Managers.Storms.StormLength.Seed;
         TestContext.Current.TestOutputHelper!.WriteLine($"SKEP_STORM_SEED={seed}");
         var random = new Random(seed);
         await using StormNetwork network = await StormNetwork.CreateAsync(Nodes);

@@ -1,10 +1,8 @@
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Managers.Storms;
 
 namespace Skep.Acceptance.Streams;
 
 /// <summary>Brokers on three machines, each of which serves only its own machine's clients, as <c>--streams 9092</c> has it.</summary>
-[FullOnly]
 public sealed class Brokers_of_other_machines
 {
     private const string Server = "127.0.0.1:9092";

@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Streams;
 
 /// <summary>Three brokers under steady writes of a real client, of which some die, freeze or lose their disk.</summary>

@@ -6,7 +6,6 @@ using Confluent.Kafka.Admin;
 
 namespace Skep.Acceptance.Streams;
 
-[FullOnly]
 public sealed class Client_Confluent_Kafka_for_DOTNET(OneBroker broker) : Clients_with_more_calls(broker)
 {
     private const int Count = 10;

@@ -1,9 +1,6 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Streams;
 
 /// <summary>kcat, the command line on librdkafka.</summary>
-[FullOnly]
 public sealed class Client_kcat(OneBroker broker) : IAsyncDisposable
 {
     public ValueTask DisposeAsync() => new(broker.TellAsync());

@@ -1,12 +1,9 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Streams;
 
 /// <summary>
 /// Clients that others wrote for Kafka, each with calls and versions of the protocol of its own. All are asked for the same, and must come
 /// to the same.
 /// </summary>
-[FullOnly]
 public abstract class Clients_of_Kafka(OneBroker broker) : IAsyncDisposable
 {
     /// <summary>The codecs with which the client compresses.</summary>
@@ -75,7 +72,6 @@ public abstract class Clients_of_Kafka(OneBroker broker) : IAsyncDisposable
 }
 
 /// <summary>Clients that number their batches, and can delete groups and records.</summary>
-[FullOnly]
 public abstract class Clients_with_more_calls(OneBroker broker) : Clients_of_Kafka(broker)
 {
     [Fact]
@@ -87,7 +83,6 @@ public abstract class Clients_with_more_calls(OneBroker broker) : Clients_of_Kaf
         Assert.Equal("groups: 1, then 0\nrecords: 7 to 10\n", await AskAsync("deletions"));
 }
 
-[FullOnly]
 public sealed class Client_confluent_kafka_for_Python(OneBroker broker) : Clients_of_Kafka(broker)
 {
     [Fact]
@@ -119,7 +114,6 @@ public sealed class Client_confluent_kafka_for_Python(OneBroker broker) : Client
         KafkaScripts.ConfluentAsync([server, what, .. arguments]);
 }
 
-[FullOnly]
 public sealed class Client_kafka_python(OneBroker broker) : Clients_of_Kafka(broker)
 {
     protected override string[] Codecs => ["none", "gzip", "snappy", "lz4"];
@@ -140,7 +134,6 @@ public sealed class Client_kafkajs(OneBroker broker) : Clients_with_more_calls(b
         KafkaScripts.NodeAsync("kafkajs.mjs", [server, what, .. arguments]);
 }
 
-[FullOnly]
 public sealed class Client_platformatic_kafka(OneBroker broker) : Clients_with_more_calls(broker)
 {
     [Fact]

@@ -1,10 +1,8 @@
-using Skep.Acceptance.Harness;
 using Skep.Kafka;
 
 namespace Skep.Acceptance.Streams;
 
 /// <summary>What clients assemble from the responses of several brokers.</summary>
-[FullOnly]
 public sealed class Clients_of_three_brokers
 {
     private const int Brokers = 3;
@@ -12,7 +10,7 @@ public sealed class Clients_of_three_brokers
     [Fact]
     public async Task A_group_is_listed_once()
     {
-        string[] addresses = [.. Enumerable.Range(0, Brokers).Select(static _ => $"127.0.0.1:{SkepCluster.FreePort()}")];
+        string[] addresses = [.. Enumerable.Range(0, Brokers).Select(static _ => $"127.0.0.1:{Ports.Free()}")];
         await using var cluster = new SkepCluster();
         await cluster.FoundAsync(Serving(addresses[0]));
         string token = await cluster.WorkerTokenAsync();
@@ -24,7 +22,7 @@ public sealed class Clients_of_three_brokers
         Assert.Equal("Stable, consumer, 1 member\n", await KafkaScripts.ConfluentAsync([addresses[^1], "described", "listed"]));
     }
 
-    private static string[] Serving(string address) => ["--streams", address, "--streams-peers", $"127.0.0.1:{SkepCluster.FreePort()}"];
+    private static string[] Serving(string address) => ["--streams", address, "--streams-peers", $"127.0.0.1:{Ports.Free()}"];
 
     private static async Task<int> CountAsync(string address)
     {

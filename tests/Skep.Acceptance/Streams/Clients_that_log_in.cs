@@ -1,11 +1,9 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
 
 /// <summary>Users of streams: how clients that others wrote for Kafka log in, and what each user may do.</summary>
-[FullOnly]
 public sealed class Clients_that_log_in(BrokerWithUsers broker) : IClassFixture<BrokerWithUsers>
 {
     private static readonly string[] Mechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];

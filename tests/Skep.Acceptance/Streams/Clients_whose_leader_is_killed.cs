@@ -1,11 +1,9 @@
 using System.Globalization;
-using Skep.Acceptance.Harness;
 using Skep.Kafka;
 
 namespace Skep.Acceptance.Streams;
 
 /// <summary>Each client writes to one of three brokers, which is killed, and reads everything from the others.</summary>
-[FullOnly]
 public sealed class Clients_whose_leader_is_killed
 {
     private const string Sent = "each once and in order\n";

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Skep.Acceptance.Harness;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Acceptance.Streams;

@@ -1,11 +1,9 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Streams;
 
 /// <summary>Runs the scripts by which clients of Kafka ask.</summary>
 internal static class KafkaScripts
 {
-    private static readonly string Directory = Path.Combine(Programs.Repository, "tests", "Skep.Acceptance", "Streams", "clients");
+    private static readonly string Directory = Path.Combine(Repository.Root, "tests", "Skep.Acceptance", "Streams", "clients");
     private static readonly Dictionary<string, string> NoTraces = new() { ["PYTHONDONTWRITEBYTECODE"] = "1" };
 
     /// <summary>Has confluent-kafka for Python do something.</summary>

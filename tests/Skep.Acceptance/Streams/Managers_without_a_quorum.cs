@@ -1,5 +1,4 @@
 using Confluent.Kafka;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
 
@@ -9,7 +8,7 @@ public sealed class Metrics_of_streams
     [Fact]
     public async Task Show_traffic_latency_lag_and_disk_space_and_then_the_outage_of_the_only_broker()
     {
-        await using SkepCluster c = await SkepCluster.StartAsync(0, flags: ["--listen-metrics", $"127.0.0.1:{SkepCluster.FreePort()}"]);
+        await using SkepCluster c = await SkepCluster.StartAsync(0, flags: ["--listen-metrics", $"127.0.0.1:{Ports.Free()}"]);
         Assert.DoesNotContain("Streams", await c.OkAsync("cluster", "status"), StringComparison.Ordinal);
         Daemon worker = c.Join("node-2", await c.WorkerTokenAsync(), Brokers.Flags());
         async Task<string> StreamsAsync(string? input, params string[] arguments) =>

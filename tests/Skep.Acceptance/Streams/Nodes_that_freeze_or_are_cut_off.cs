@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Confluent.Kafka;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Managers.Storms;
 
 namespace Skep.Acceptance.Streams;

@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 [assembly: AssemblyFixture(typeof(Skep.Acceptance.Streams.OneBroker))]
 
 namespace Skep.Acceptance.Streams;
@@ -7,13 +5,13 @@ namespace Skep.Acceptance.Streams;
 /// <summary>A cluster of one node, which is a broker. All tests of clients share it; the first that asks for it starts it.</summary>
 public sealed class OneBroker : IAsyncDisposable
 {
-    private readonly string _address = $"127.0.0.1:{SkepCluster.FreePort()}";
+    private readonly string _address = $"127.0.0.1:{Ports.Free()}";
     private readonly Lazy<Task<SkepCluster>> _cluster;
 
     public OneBroker() => _cluster = new(async () =>
     {
         SkepCluster cluster = await SkepCluster.StartAsync(
-            workers: 0, flags: ["--streams", _address, "--streams-peers", $"127.0.0.1:{SkepCluster.FreePort()}"]);
+            workers: 0, flags: ["--streams", _address, "--streams-peers", $"127.0.0.1:{Ports.Free()}"]);
         await WireClient.UntilServedAsync(_address);
         return cluster;
     });

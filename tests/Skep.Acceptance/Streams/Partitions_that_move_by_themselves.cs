@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Confluent.Kafka;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
 

@@ -1,4 +1,3 @@
-using Skep.Acceptance.Harness;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Acceptance.Streams;

@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Streams;
 
 /// <summary>A tmpfs that a test can fill.</summary>

@@ -60,7 +60,7 @@ internal sealed class SteadyTraffic : IAsyncDisposable
         await _ending.CancelAsync();
         await _writing;
         _producer.Flush(Timeout);
-        await Harness.Wait.Until(
+        await TestCluster.Wait.Until(
             "everything is read", () => !_wrong.IsEmpty || _partitions.All(p => _read.GetValueOrDefault(p) == Written));
         return [.. _wrong];
     }

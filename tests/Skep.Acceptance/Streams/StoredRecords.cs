@@ -1,4 +1,3 @@
-using Skep.Acceptance.Harness;
 using Skep.Kafka;
 
 namespace Skep.Acceptance.Streams;

@@ -1,9 +1,7 @@
 using Confluent.Kafka;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Streams;
 
-[FullOnly]
 public sealed class Transactions_on_three_brokers(Transactions_on_three_brokers.Fixture fixture)
     : IClassFixture<Transactions_on_three_brokers.Fixture>
 {

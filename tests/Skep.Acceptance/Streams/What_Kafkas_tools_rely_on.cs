@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Skep.Acceptance.Harness;
 using Skep.Kafka;
 
 namespace Skep.Acceptance.Streams;
@@ -111,7 +110,7 @@ public sealed class What_Kafkas_tools_rely_on(OneBroker broker) : IAsyncDisposab
     public async Task The_broker_that_a_client_connects_to_tells_its_advertised_host_and_port()
     {
         string[] flags = Brokers.Flags();
-        int forwarded = SkepCluster.FreePort();
+        int forwarded = Ports.Free();
         await using SkepCluster cluster = await SkepCluster.StartAsync(
             workers: 0, flags: [.. flags, "--streams-advertise", $"localhost:{forwarded}"]);
         await WireClient.UntilServedAsync(flags[1]);

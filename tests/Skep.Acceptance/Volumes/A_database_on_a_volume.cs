@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Volumes;
@@ -14,8 +13,8 @@ namespace Skep.Acceptance.Volumes;
 /// </summary>
 public sealed class A_database_on_a_volume
 {
-    private readonly string _port = $"{SkepCluster.FreePort()}";
-    private readonly string _metrics = $"127.0.0.1:{SkepCluster.FreePort()}";
+    private readonly string _port = $"{Ports.Free()}";
+    private readonly string _metrics = $"127.0.0.1:{Ports.Free()}";
     private readonly ConcurrentQueue<int> _acknowledged = [];
 
     [Fact]

@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 
 namespace Skep.Acceptance.Volumes;
@@ -90,9 +89,12 @@ public sealed class A_volume_that_moves(A_volume_that_moves.ThreeManagers fixtur
     private async Task<(LanCluster Cluster, LanNode Source, LanNode Target)> FollowersAsync()
     {
         LanCluster c = await fixture.GetAsync();
-        await c.Skep.ReadyAsync(3);
+
+        // The previous test's fault may have caused an election, after which nodes are unknown for a moment.
+        await c.Skep.ReachableAsync(3);
         Daemon leader = await c.Skep.LeaderAsync();
         c.Skep.Ask(leader);
+        await c.Skep.ReadyAsync(3);
         return (c, c.Nodes.First(n => n.Daemon != leader), c.Nodes.Last(n => n.Daemon != leader));
     }
 

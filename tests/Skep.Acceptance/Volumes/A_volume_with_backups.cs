@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 
 namespace Skep.Acceptance.Volumes;
@@ -58,7 +57,6 @@ public sealed class A_volume_with_backups : IAsyncLifetime
     }
 
     [Fact]
-    [FullOnly]
     public async Task Is_restored_from_S3_by_another_cluster_and_reports_storage_that_is_down()
     {
         Assert.SkipUnless(File.Exists("/usr/bin/restic"), "needs Debian's restic");

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Networks;
 
 namespace Skep.Acceptance.Volumes;

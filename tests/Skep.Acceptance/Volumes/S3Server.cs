@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Volumes;

@@ -1,9 +1,7 @@
-using Skep.Acceptance.Harness;
 using Skep.TestEngine;
 
 namespace Skep.Acceptance.Volumes;
 
-[FullOnly]
 public sealed class Volumes_after_an_upgrade
 {
     [Fact]
@@ -12,7 +10,7 @@ public sealed class Volumes_after_an_upgrade
         Assert.SkipWhen(DockerEngine.WhyNot is not null, DockerEngine.WhyNot ?? "");
         await using DockerEngine engine = await DockerEngine.StartAsync();
         string[] flags = ["--engine-addr", "unix://" + engine.Socket];
-        await using var c = new SkepCluster { Program = Programs.EarlierSwarmd };
+        await using var c = new SkepCluster { Program = Release.V0_2.Swarmd };
         await c.FoundAsync(flags);
 
         // On a busy machine the manager's restart may take longer than three default heartbeats.

@@ -24,7 +24,7 @@ internal sealed class JobCluster
 
     public LittleManager Manager => _cluster.Manager;
 
-    public List<string> Warnings => _cluster.Warnings;
+    public IReadOnlyList<string> Warnings => _cluster.Warnings;
 
     public Service Service => Manager.Service(_id);
 
@@ -39,7 +39,7 @@ internal sealed class JobCluster
     public void ChangeLeader()
     {
         _cluster.ChangeLeader();
-        Manager.Start(new RunLogger(Manager.Store, _cluster));
+        Manager.Start(new RunLogger(Manager.Store, _cluster.Log));
     }
 
     public void Create(string schedule, Action<ServiceSpec>? change = null)

@@ -124,7 +124,7 @@ public sealed class An_update_with_canaries
         c.Traffic = new(1000, after, IsComplete: true);
         c.Run(30);
         Assert.Equal(images, c.Images);
-        Assert.Equal(images == "v1 v1 v1", c.Stacks.Warnings.Exists(static line => line.Contains("errors rose")));
+        Assert.Equal(images == "v1 v1 v1", c.Stacks.Warnings.Any(static line => line.Contains("errors rose")));
     }
 
     [Theory]

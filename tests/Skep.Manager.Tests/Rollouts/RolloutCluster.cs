@@ -76,10 +76,10 @@ internal sealed class RolloutCluster
     {
         Stacks.ChangeLeader();
         Autoscaler = new(
-            Stacks.Store, new(task => Cores(task), _ => Traffic, _ => Lag is { } lag ? (lag, true) : null), Manager.Time, Stacks);
+            Stacks.Store, new(task => Cores(task), _ => Traffic, _ => Lag is { } lag ? (lag, true) : null), Manager.Time, Stacks.Log);
         _scale = Autoscaler.Begin();
-        _outages = new(Stacks.Store, Stacks.Routes.UnreachablePorts, Manager.Time, Stacks);
-        _recorder = new(new StoredIncidents(Stacks.Store), Findings, Manager.Time, Stacks);
+        _outages = new(Stacks.Store, Stacks.Routes.UnreachablePorts, Manager.Time, Stacks.Log);
+        _recorder = new(new StoredIncidents(Stacks.Store), Findings, Manager.Time, Stacks.Log);
     }
 
     public void Run(int seconds)
@@ -88,7 +88,7 @@ internal sealed class RolloutCluster
         {
             Manager.Run(1);
             _outages.StepAsync(default).Wait();
-            new CanarySupervisor(Stacks.Store, _ => Traffic, Manager.Time, Stacks).StepAsync(default).Wait();
+            new CanarySupervisor(Stacks.Store, _ => Traffic, Manager.Time, Stacks.Log).StepAsync(default).Wait();
             _recorder.StepAsync(default).Wait();
             if (_seconds % UsageLimits.PeriodSeconds == 0)
             {

@@ -46,7 +46,7 @@ public sealed class Explanations_of_routes
 
         Assert.All(
             [_c.Reasons("web"), _c.StatusProblems(), _c.Warnings, _c.Explain("a.test").Problems],
-            (IList<string> texts) => Assert.Matches("route a.test .*is not served: .*login", Assert.Single(texts)));
+            (IEnumerable<string> texts) => Assert.Matches("route a.test .*is not served: .*login", Assert.Single(texts)));
         Assert.Equal(1, _c.Routes.UnservedCount);
     }
 

@@ -21,7 +21,6 @@ namespace Skep.Manager.Tests.Stacks;
 internal sealed class StackCluster : IProposer
 {
     private readonly SharedFleet _fleet = new();
-    private readonly KeptLog _log = new(LogLevel.Warning);
     private int _writesLeft = int.MaxValue;
 
     public StackCluster(int seed = 1)
@@ -45,7 +44,9 @@ internal sealed class StackCluster : IProposer
 
     public Dictionary<string, SiteCertificateStatus> Certificates { get; } = [];
 
-    public IReadOnlyList<string> Warnings => _log.Lines;
+    public KeptLog Log { get; } = new(LogLevel.Warning);
+
+    public IReadOnlyList<string> Warnings => Log.Lines;
 
     /// <summary>Runs before each transaction is committed.</summary>
     public Action? OnWrite { get; set; }
@@ -63,13 +64,13 @@ internal sealed class StackCluster : IProposer
     public void ChangeLeader()
     {
         Manager.StartManager();
-        Routes = new(Store, Manager.Time, _log) { Connected = () => Routers, Certificates = (_, _) => Certificates };
+        Routes = new(Store, Manager.Time, Log) { Connected = () => Routers, Certificates = (_, _) => Certificates };
         Why = new(Store, Manager.Waiting, _fleet, Manager.Time)
         {
             Routes = Routes,
             TroubledStacks = () => StoredDeployments.Troubled(Store),
         };
-        Stacks = new(Store, _fleet, Why, Manager.Time, _log);
+        Stacks = new(Store, _fleet, Why, Manager.Time, Log);
         Manager.Start(Stacks.NewDeployer());
         Manager.Start(Stacks.NewSweeper());
         Manager.Start(new ClaimKeeper(Store));

@@ -133,7 +133,7 @@ public sealed class DnsServiceTests : IAsyncDisposable
         Flood(5000);
         first.Release();
         await _server.UntilQueueIsEmptyAsync();
-        Assert.Contains("task a sends queries faster", _server.Log.Lines.Last());
+        Assert.Contains("task a sends queries faster", _server.Log.Lines[^1]);
         Assert.InRange(_server.Service.Statistics.Dropped, 1, 5000);
 
         _server.Time.Advance(DnsLog.Interval);

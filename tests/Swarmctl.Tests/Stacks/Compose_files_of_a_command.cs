@@ -33,12 +33,12 @@ public sealed class Compose_files_of_a_command : StackTest
     }
 
     [Theory]
-    [InlineData("getting-started.md", 2)]
-    [InlineData("stacks.md", 3)]
-    public async Task In_the_guides_are_accepted_without_a_warning(string guide, int services)
+    [InlineData("getting-started.md", "<<'END'\n", "END\n", 2)]
+    [InlineData("stacks.md", "```yaml\n", "```", 3)]
+    public async Task In_the_guides_are_accepted_without_a_warning(string guide, string start, string end, int services)
     {
         string page = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, guide));
-        Write("compose.yaml", page.Split("```yaml\n")[1].Split("```")[0]);
+        Write("compose.yaml", page.Split(start)[1].Split(end)[0]);
         Write("db-password.txt", "secret");
         Manager.Variables["TAG"] = "1";
 

@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Coordination.Storms;
 
 /// <summary>

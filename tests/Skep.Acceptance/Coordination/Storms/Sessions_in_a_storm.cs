@@ -1,4 +1,3 @@
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Managers.Storms;
 using Skep.Coordination.Client;
 
@@ -9,7 +8,6 @@ namespace Skep.Acceptance.Coordination.Storms;
 /// schedule; SKEP_SOAK sets the duration, in seconds (1: five minutes).
 /// </summary>
 [Collection(nameof(Alone))]
-[FullOnly]
 public sealed class Sessions_in_a_storm
 {
     private const int Sessions = 500;

@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Faults.Silence;
 
 public sealed class A_paused_manager

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Faults.Silence;
 

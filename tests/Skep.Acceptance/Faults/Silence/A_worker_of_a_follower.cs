@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Acceptance.Harness;
 using Skep.Acceptance.Managers.Storms;
 using Skep.Acceptance.Streams;
 
@@ -52,7 +51,7 @@ public sealed class A_worker_of_a_follower
     {
         await using SkepCluster c = await SkepCluster.StartManagersAsync(2);
         await using SmallDisk disk = await SmallDisk.MountAsync(Path.Combine(c.Directory, "full"), megabytes: 200);
-        Daemon follower = c.JoinManager("full", await c.ManagerTokenAsync(), "--listen-metrics", $"127.0.0.1:{SkepCluster.FreePort()}");
+        Daemon follower = c.JoinManager("full", await c.ManagerTokenAsync(), "--listen-metrics", $"127.0.0.1:{Ports.Free()}");
         await c.ReachableAsync(3);
         c.Ask(follower);
         c.Join("worker", await c.WorkerTokenAsync());

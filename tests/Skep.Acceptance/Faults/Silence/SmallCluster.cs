@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Faults.Silence;
 
@@ -11,7 +10,7 @@ internal static class SmallCluster
 
     public static async Task StartAsync(SkepCluster c)
     {
-        await c.FoundAsync("--listen-metrics", $"127.0.0.1:{SkepCluster.FreePort()}");
+        await c.FoundAsync("--listen-metrics", $"127.0.0.1:{Ports.Free()}");
         string token = await c.WorkerTokenAsync();
         c.Join("node-2", token);
         c.Join("node-3", token);

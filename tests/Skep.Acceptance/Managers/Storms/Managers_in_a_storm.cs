@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
-using Skep.Acceptance.Harness;
 using Skep.Simulation;
 
 namespace Skep.Acceptance.Managers.Storms;
@@ -15,7 +14,6 @@ public sealed class Alone;
 /// mostly wait.
 /// </summary>
 [Collection(nameof(Alone))]
-[FullOnly]
 public sealed class Managers_in_a_storm
 {
     private static readonly TimeSpan MaxRecovery = TimeSpan.FromSeconds(10);

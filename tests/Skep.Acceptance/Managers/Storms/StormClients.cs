@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
-using Skep.Acceptance.Harness;
 using Skep.Simulation;
 
 namespace Skep.Acceptance.Managers.Storms;

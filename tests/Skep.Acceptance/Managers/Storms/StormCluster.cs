@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
-using Skep.Acceptance.Harness;
 
 namespace Skep.Acceptance.Managers.Storms;
 

@@ -12,10 +12,10 @@ internal static class StormLength
         _ => TimeSpan.FromSeconds(15),
     };
 
-    /// <summary>SKEP_STORM_SEED, or one drawn.</summary>
+    /// <summary>SKEP_STORM_SEED, or the same in every run that is no soak.</summary>
     public static readonly int Seed = Environment.GetEnvironmentVariable("SKEP_STORM_SEED") is { Length: > 0 } given
         ? int.Parse(given)
-        : Random.Shared.Next();
+        : Seeds.First + 1;
 
     private static int? Given(string variable) =>
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } seconds ? int.Parse(seconds) : null;

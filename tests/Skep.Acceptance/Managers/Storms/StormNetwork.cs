@@ -1,5 +1,3 @@
-using Skep.Acceptance.Harness;
-
 namespace Skep.Acceptance.Managers.Storms;
 
 /// <summary>Network namespaces on one bridge, itself in a namespace, between which packets can be dropped one way or both.</summary>

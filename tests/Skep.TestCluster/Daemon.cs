@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>One swarmd: its state directory, its flags and its process, which can be killed and started again.</summary>
 internal sealed class Daemon(string directory, string name, string[] flags, string[] wrapper) : IAsyncDisposable
@@ -90,9 +90,9 @@ internal sealed class Daemon(string directory, string name, string[] flags, stri
             ? flags[at + 1]
             : throw new InvalidOperationException($"{Name} was started without {name}");
 
-    // No test may change the links or firewall rules of the machine itself. The release has no data path, and does not know the flag.
+    // No test may change the links or firewall rules of the machine itself. 0.2.0 has no data path, and lacks the flag.
     private string[] DataPathFlags(string[] given) =>
-        given.Contains("--data-path-addr") || Programs.IsEarlier(Program)
+        given.Contains("--data-path-addr") || Release.V0_2.Contains(Program)
         || wrapper.Any(static word => word == "netns" || word.StartsWith("--net", StringComparison.Ordinal))
             ? []
             : ["--data-path-addr", "none"];

@@ -2,43 +2,49 @@ using System.Diagnostics;
 using Docker.Swarmkit.V1;
 using Skep.V1;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>Clusters of several managers.</summary>
 internal sealed partial class SkepCluster
 {
     /// <summary>Founds a cluster of managers, node-1 and those after it, and as many workers behind them.</summary>
-    public static async Task<SkepCluster> StartManagersAsync(int managers, int workers = 0, params string[] flags)
+    public static Task<SkepCluster> StartManagersAsync(int managers, int workers = 0, params string[] flags) =>
+        StartManagersAsync(managers, workers, () => flags, Programs.Swarmd);
+
+    /// <inheritdoc cref="StartManagersAsync(int, int, string[])"/>
+    /// <param name="nextFlags">Called for each node, so that it can get ports of its own.</param>
+    public static async Task<SkepCluster> StartManagersAsync(int managers, int workers, Func<string[]> nextFlags, string program)
     {
-        var cluster = new SkepCluster();
-        await cluster.FoundAsync(flags);
+        var cluster = new SkepCluster { Program = program };
+        await cluster.FoundAsync(nextFlags());
         try
         {
             string token = await cluster.ManagerTokenAsync();
             for (int i = 2; i <= managers; i++)
             {
-                cluster.JoinManager($"node-{i}", token, flags);
+                cluster.JoinManager($"node-{i}", token, nextFlags());
             }
             await cluster.ReachableAsync(managers);
             token = await cluster.WorkerTokenAsync();
             for (int i = managers + 1; i <= managers + workers; i++)
             {
-                cluster.Join($"node-{i}", token, flags);
+                cluster.Join($"node-{i}", token, nextFlags());
             }
             await cluster.ReadyAsync(managers + workers);
             return cluster;
         }
-        catch
+        catch (Exception e)
         {
-            cluster._diedWell = false;
+            cluster._hasStarted = false;
             await cluster.DisposeAsync();
+            SetupTimeoutException.ThrowIfTimeout(e);
             throw;
         }
     }
 
     /// <summary>Starts a node with a port for others, which so can manage.</summary>
     public Daemon JoinManager(string name, string token, params string[] flags) =>
-        Join(name, token, ["--listen-remote-api", $"127.0.0.1:{FreePort()}", .. flags]);
+        Join(name, token, ["--listen-remote-api", $"127.0.0.1:{Ports.Free()}", .. flags]);
 
     /// <summary>Waits until this many managers are reachable voters, and one of them is the leader.</summary>
     public Task ReachableAsync(int managers) => Wait.Until(

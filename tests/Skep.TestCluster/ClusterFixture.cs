@@ -1,4 +1,4 @@
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>A cluster that the tests of a class share, started by the first that asks for it.</summary>
 public abstract class ClusterFixture : IAsyncLifetime

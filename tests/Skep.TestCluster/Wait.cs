@@ -1,4 +1,4 @@
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>Waits for what a cluster will come to, and names what it waited for when it does not.</summary>
 internal static class Wait

@@ -5,12 +5,12 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Docker.Swarmkit.V1;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>A receiver of alerts on the loopback. It accepts only messages with a valid signature.</summary>
 internal sealed class Webhook : IAsyncDisposable
 {
-    private readonly HttpListener _listener = new() { Prefixes = { $"http://127.0.0.1:{SkepCluster.FreePort()}/" } };
+    private readonly HttpListener _listener = new() { Prefixes = { $"http://127.0.0.1:{Ports.Free()}/" } };
     private readonly ConcurrentQueue<JsonNode> _messages = [];
     private Task _serving = Task.CompletedTask;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>Signals and what /proc knows.</summary>
 internal static class Posix

@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>An HTTP/2 client of bytes, which writes what it likes (RFC 9113, RFC 7541).</summary>
 internal sealed class RawHttp2(Stream stream) : IAsyncDisposable

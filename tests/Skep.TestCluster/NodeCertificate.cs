@@ -6,7 +6,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Net.Client;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>A node's certificate and key taken from its state directory, and what whoever has them can try with them.</summary>
 internal sealed class NodeCertificate : IDisposable

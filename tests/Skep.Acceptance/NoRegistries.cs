@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.Acceptance;
 
 /// <summary>
 /// Keeps every swarmctl that a test starts, directly or through a script, from contacting Docker Hub. A test with a registry of its own

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using Skep.TestEngine;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>A user's screen, and what a user sees and does on it.</summary>
 internal sealed class UserScreen : IAsyncDisposable

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>Gives a process another date, by libfaketime. The faketime command would run it as a child, and get its signals.</summary>
 internal static class ShiftedClock

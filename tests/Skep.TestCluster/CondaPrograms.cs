@@ -1,4 +1,6 @@
-namespace Skep.Acceptance.Harness;
+using Skep.TestEngine;
+
+namespace Skep.TestCluster;
 
 /// <summary>The paths of the programs in tests/conda-packages.txt. A test that needs a missing one is skipped.</summary>
 internal static class CondaPrograms
@@ -10,20 +12,15 @@ internal static class CondaPrograms
 
     public static string Weed => Find("weed");
 
-    private static string Cache =>
-        Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } given ? given
-        : Environment.GetEnvironmentVariable("HOME") is { Length: > 0 } home ? Path.Combine(home, ".cache")
-        : Path.Combine(Programs.Repository, "artifacts", ".cache");
-
     private static string Find(string program)
     {
-        string[] row = File.ReadLines(Path.Combine(Programs.Repository, "tests", "conda-packages.txt"))
+        string[] row = File.ReadLines(Path.Combine(Repository.Root, "tests", "conda-packages.txt"))
             .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .Single(words => words is [not "#", _, var name] && name == program);
-        string prefix = Path.Combine(Cache, "skep", "conda", $"{row[0]}-{row[1]}");
+        string prefix = Path.Combine(ProgramCache.Directory, "conda", $"{row[0]}-{row[1]}");
         Assert.SkipUnless(
             File.Exists(Path.Combine(prefix, "installed")),
-            $"{row[0]} {row[1]} is not in {prefix}: ./test --full installs it with micromamba");
+            $"{row[0]} {row[1]} is not in {prefix}: ./test --install installs it with micromamba");
         return Path.Combine(prefix, "bin", program);
     }
 }

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>Runs the "Quick start" section of a guide verbatim, in its own network and PID namespaces.</summary>
 internal static partial class GuideTour
@@ -8,7 +8,7 @@ internal static partial class GuideTour
     private const string EndOfFence = "=== end of fence";
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
-    public static Task<string> ReadAsync(string path) => File.ReadAllTextAsync(Path.Combine(Programs.Repository, "docs", path));
+    public static Task<string> ReadAsync(string path) => File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", path));
 
     /// <summary>The only C# fence in the quick start, or in the whole page if it has no such section.</summary>
     public static async Task<string> ProgramInAsync(string page) =>
@@ -33,7 +33,8 @@ internal static partial class GuideTour
         }
     }
 
-    private static async Task<(string Language, string Text)[]> FencesAsync(string page)
+    /// <summary>The fences of the quick start, or of the whole page if it has no such section.</summary>
+    public static async Task<(string Language, string Text)[]> FencesAsync(string page)
     {
         string text = await ReadAsync(page);
         string tour = Section().Match(text) is { Success: true } section ? section.Groups[1].Value : text;
@@ -61,7 +62,7 @@ internal static partial class GuideTour
                 "/bin/sh",
                 "-c",
                 "ip link set lo up && cd \"$0\" && exec bash -e -s",
-                Programs.Repository,
+                Repository.Root,
             ];
             Said said = await Shell.RunAsync("unshare", apart, script, environment, Timeout);
             Assert.True(

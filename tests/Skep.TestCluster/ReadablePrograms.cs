@@ -1,4 +1,4 @@
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>The binaries in a location that process tasks, which run as their own users, can read.</summary>
 internal static class ReadablePrograms

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>A running swarmctl or other process, and its output so far.</summary>
 internal sealed class Following : IDisposable

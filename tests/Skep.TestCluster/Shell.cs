@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>What a program said, and how it ended.</summary>
 internal sealed record Said(int Exit, string Output, string Errors)

@@ -1,19 +1,16 @@
-using System.Collections.Concurrent;
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
 using Grpc.Net.Client;
 
-namespace Skep.Acceptance.Harness;
+namespace Skep.TestCluster;
 
 /// <summary>A cluster of real processes in its own directory. It cleans up after itself.</summary>
 internal sealed partial class SkepCluster : IAsyncDisposable
 {
-    private static readonly ConcurrentDictionary<int, bool> Given = new();
     private readonly List<Daemon> _daemons = [];
     private readonly Dictionary<string, GrpcChannel> _channels = [];
-    private bool _diedWell = true;
+    private bool _hasStarted = true;
 
     /// <param name="host">Address of this machine that the manager listens on.</param>
     public SkepCluster(string host = "127.0.0.1")
@@ -21,7 +18,7 @@ internal sealed partial class SkepCluster : IAsyncDisposable
         Programs.Need();
         Directory = System.IO.Directory.CreateTempSubdirectory("skep-accept-").FullName;
         Socket = Path.Combine(Directory, "manager", "swarm.sock");
-        Address = $"{host}:{FreePort()}";
+        Address = $"{host}:{Ports.Free()}";
     }
 
     public string Directory { get; }
@@ -77,10 +74,11 @@ internal sealed partial class SkepCluster : IAsyncDisposable
             await cluster.ReadyAsync(workers + 1);
             return cluster;
         }
-        catch
+        catch (Exception e)
         {
-            cluster._diedWell = false;
+            cluster._hasStarted = false;
             await cluster.DisposeAsync();
+            SetupTimeoutException.ThrowIfTimeout(e);
             throw;
         }
     }
@@ -93,10 +91,11 @@ internal sealed partial class SkepCluster : IAsyncDisposable
             Add("node-1", ["--listen-control-api", Socket, "--listen-remote-api", Address, .. flags]).Start();
             await AnswersAsync();
         }
-        catch
+        catch (Exception e)
         {
-            _diedWell = false;
+            _hasStarted = false;
             await DisposeAsync();
+            SetupTimeoutException.ThrowIfTimeout(e);
             throw;
         }
     }
@@ -104,21 +103,6 @@ internal sealed partial class SkepCluster : IAsyncDisposable
     public void Ask(Daemon manager) => Socket = manager.Socket;
 
     public Control.ControlClient ControlOf(Daemon manager) => ControlAt(manager.Socket);
-
-    /// <summary>
-    /// A free port that no other test has. It is below the ephemeral range, where an outgoing connection could take it before it is opened.
-    /// </summary>
-    public static int FreePort()
-    {
-        while (true)
-        {
-            int port = Random.Shared.Next(20_000, 30_000);
-            if (Given.TryAdd(port, true) && IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().All(l => l.Port != port))
-            {
-                return port;
-            }
-        }
-    }
 
     public Daemon Add(string name, params string[] flags) => AddIn([], name, flags);
 
@@ -148,9 +132,18 @@ internal sealed partial class SkepCluster : IAsyncDisposable
 
     public Task<Said> CtlWithInputAsync(string? input, params string[] arguments) => CtlAsync(Socket, input, arguments);
 
+    /// <summary>Runs swarmctl with the addresses of all brokers.</summary>
+    public Task<Said> CtlWithBrokersAsync(string? input, params string[] arguments)
+    {
+        Dictionary<string, string> variables = VariablesFor(Socket);
+        variables["SWARM_STREAMS"] = string.Join(',', _daemons.Select(static daemon => daemon.Flag("--streams")));
+        return Shell.RunAsync(Programs.Swarmctl, arguments, input, variables);
+    }
+
     private static Task<Said> CtlAsync(string socket, string? input, string[] arguments) =>
-        Shell.RunAsync(
-            Programs.Swarmctl, arguments, input, new Dictionary<string, string> { ["SWARM_SOCKET"] = socket, ["NO_COLOR"] = "1" });
+        Shell.RunAsync(Programs.Swarmctl, arguments, input, VariablesFor(socket));
+
+    private static Dictionary<string, string> VariablesFor(string socket) => new() { ["SWARM_SOCKET"] = socket, ["NO_COLOR"] = "1" };
 
     /// <summary>Output of a swarmctl that must end well.</summary>
     public async Task<string> OkAsync(params string[] arguments)
@@ -255,7 +248,7 @@ internal sealed partial class SkepCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (TestContext.Current.TestState?.Result == TestResult.Failed || !_diedWell)
+        if (TestContext.Current.TestState?.Result == TestResult.Failed || !_hasStarted)
         {
             TestContext.Current.SendDiagnosticMessage(await LogsAsync());
             Console.Error.WriteLine(await LogsAsync());

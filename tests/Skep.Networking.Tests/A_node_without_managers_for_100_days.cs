@@ -13,9 +13,10 @@ namespace Skep.Networking.Tests;
 public sealed class A_node_without_managers_for_100_days : IDisposable
 {
     private static readonly TimeSpan Outage = TimeSpan.FromDays(100);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("skep-network-");
-    private readonly CancellationTokenSource _deadline = new(TimeSpan.FromSeconds(60));
+    private readonly CancellationTokenSource _deadline = new(Limit);
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
 
     public void Dispose()
@@ -47,7 +48,10 @@ public sealed class A_node_without_managers_for_100_days : IDisposable
                 new() { Complete = true, Version = new() { Epoch = 1, Index = 7 }, Put = { Entries.Service("net", "web", ["10.0.0.2"]) } },
                 _deadline.Token);
 
+            // This runs millions of timers, which is slow on a busy machine, and no wait for the node.
+            _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
             _time.Advance(Outage);
+            _deadline.CancelAfter(Limit);
 
             await WorksAsync(running);
         }

@@ -17,6 +17,7 @@ public sealed class ProfileTests
     private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 11, 23, 10, 20, 40, TimeSpan.Zero));
 
     [Fact]
+    [Needs("openssl")]
     public void A_root_is_a_self_signed_P256_authority_named_swarm_ca_for_20_years()
     {
         X509Certificate2 root = RootCa.Create(_time).Roots[0];
@@ -37,6 +38,7 @@ public sealed class ProfileTests
     [Theory]
     [InlineData(NodeRole.Worker, "swarm-worker", "DNS:swarm-worker, DNS:" + NodeId)]
     [InlineData(NodeRole.Manager, "swarm-manager", "DNS:swarm-manager, DNS:" + NodeId + ", DNS:swarm-ca")]
+    [Needs("openssl")]
     public void A_node_certificate_has_SwarmKits_profile(NodeRole role, string unit, string names)
     {
         var root = RootCa.Create(_time);

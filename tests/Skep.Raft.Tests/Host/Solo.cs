@@ -60,6 +60,9 @@ internal sealed class Solo : IAsyncDisposable
                 {
                     GroupId = options.GroupId,
                     BootstrapMembers = [options.Member],
+
+                    // A lone member stands at once. On a busy disk, the default would start a second election before the first is synced.
+                    ElectionTimeoutMs = 30_000,
                     SnapshotEveryEntries = options.SnapshotEveryEntries,
                     SnapshotEverySizeBytes = options.SnapshotEverySizeBytes,
                 }, machine, ct);

@@ -190,7 +190,10 @@ internal sealed record RunningProcess(
         string[] environment = Encoding.UTF8.GetString(File.ReadAllBytes($"{own}/environ")).Split(
             '\0', StringSplitOptions.RemoveEmptyEntries);
         string directory = new FileInfo($"{own}/cwd").LinkTarget ?? "/";
-        return new(pid, status, environment, directory, [.. File.ReadLines($"{own}/cgroup").Select(FileOf).OfType<string>()]);
+
+        // A command inherits the daemon's cgroups. Without root the task is in those too, and their files cannot be written.
+        IEnumerable<string> cgroups = File.ReadLines($"{own}/cgroup").Except(File.ReadLines("/proc/self/cgroup"));
+        return new(pid, status, environment, directory, [.. cgroups.Select(FileOf).OfType<string>()]);
     }
 
     /// <summary>The lines of a process's status file.</summary>

@@ -46,6 +46,8 @@ add_licences() {
   install -D -m 644 LICENSE "$directory/copyright"
   gzip -9nc CHANGELOG.md >"$directory/changelog.gz"
   mkdir "$directory/libraries"
+  # A later ordinary build has restored the projects without the native runtime.
+  grep -qs 'Runtime.NativeAOT' src/swarmd/obj/project.assets.json || dotnet restore src/swarmd -v q -p:Publishing=true >&2
   linked_packages | sort -u >"$work/linked"
   [ -s "$work/linked" ] || { echo "no restored packages are in src/swarmd/obj: run dotnet restore first" >&2; exit 1; }
   while read -r package; do

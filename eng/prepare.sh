@@ -140,7 +140,7 @@ finish_publish() {
 
 publish_built() {
   say "Publishing $1."
-  quietly "publish-$1" nice dotnet publish "$root/src/$1" -c Release -o "$published" -v q --no-restore -p:BuildProjectReferences=false \
+  quietly "publish-$1" dotnet publish "$root/src/$1" -c Release -o "$published" -v q --no-restore -p:BuildProjectReferences=false \
     -p:UseSharedCompilation=true "${publish_flags[@]}"
 }
 

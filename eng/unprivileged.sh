@@ -9,11 +9,7 @@ if [ "$1" != --in-namespace ]; then
   home=$(mktemp -d /tmp/skep-user.XXXXXX)
   trap 'rm -rf "$home"' EXIT
   mkdir "$home/bin"
-  programs=(bash sh dotnet git grep sed awk find xargs tar gzip $(dpkg -L coreutils | sed -n 's#.*bin/##p'))
-  for program in "${programs[@]}"; do
-    path=$(type -P "$program") || continue
-    ln -sf "$(realpath "$path")" "$home/bin/$program"
-  done
+  ln -sft "$home/bin" $(type -P bash sh dotnet git grep sed awk find xargs tar gzip) $(dpkg -L coreutils | grep '/bin/.')
   printf '[safe]\n\tdirectory = *\n' >"$home/.gitconfig"
   chown -R "$nobody:$nobody" "$home"
   chmod 755 "$home"

@@ -68,7 +68,11 @@ apt_install() {
 
 # The SDK on the PATH, else the one in .dotnet, else one installed now.
 need_dotnet() {
-  if command -v dotnet >/dev/null && has_sdk dotnet; then return; fi
+  if command -v dotnet >/dev/null && has_sdk dotnet; then
+    # The programs that are built do not search the PATH for the runtime.
+    export DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(dotnet --list-sdks | sed -nE '$s/.*\[(.*)\]/\1/p')")}
+    return
+  fi
   export DOTNET_ROOT="$root/.dotnet" PATH="$root/.dotnet:$PATH"
   if [ -x "$root/.dotnet/dotnet" ] && has_sdk "$root/.dotnet/dotnet"; then return; fi
   say "No .NET 10 SDK here; installing one."

@@ -45,11 +45,18 @@ start_tests() {
   while [ ${#running[@]} -ge "$at_a_time" ]; do finish_one; done
   local command=("tests/$project/bin/Release/net10.0/$project" -noColor -result-xml "$log/$run.xml" "$@") TIMEFORMAT='%0U %0S'
   [ -z "${unprivileged:-}" ] || command=(eng/unprivileged.sh "$log/$run.xml" "${command[@]}")
-  { time timeout "$limit" "${command[@]}" >"$log/$run.txt" 2>&1 </dev/null; } 2>"$log/$run.cpu" &
+  # The shell lets a background job ignore Ctrl-C, so end_tests needs the process id.
+  { time sh -c 'echo $$ >"$0" && exec "$@"' "$log/$run.pid" timeout "$limit" "${command[@]}" >"$log/$run.txt" 2>&1 </dev/null; } 2>"$log/$run.cpu" &
   running[$!]=$run
 }
 
 finish_tests() { while [ ${#running[@]} -gt 0 ]; do finish_one; done; }
+
+# timeout passes the signal on to the tests and to what they have started.
+end_tests() {
+  local run
+  for run in "${running[@]}"; do kill "$(<"$log/$run.pid")" 2>/dev/null || true; done
+}
 
 finish_one() {
   local pid status=0

@@ -22,8 +22,8 @@ home=$2
 shift 2
 cd "$root"
 
-# The checkout may be below a private directory, such as /root. In this mount namespace, an open one takes its place.
-private='' directory=${root%/*}
+# The checkout may be a private directory, or below one such as /root. In this mount namespace, an open one takes its place.
+private='' directory=$root
 while [ -n "$directory" ]; do
   [[ $(stat -c %A "$directory") == *[xt] ]] || private=$directory
   directory=${directory%/*}
@@ -31,7 +31,11 @@ done
 if [ -n "$private" ]; then
   mount -t tmpfs -o mode=755 tmpfs "$private"
   (umask 022 && mkdir -p "$root")
-  mount --no-canonicalize --bind . "$root"
+  shopt -s dotglob
+  for entry in *; do
+    if [ -d "$entry" ]; then mkdir "$root/$entry"; else touch "$root/$entry"; fi
+    mount --no-canonicalize --bind "$entry" "$root/$entry"
+  done
   cd "$root"
 fi
 

@@ -182,6 +182,20 @@ public sealed class UpdateTests
     }
 
     [Fact]
+    public void An_automatic_rollback_does_not_return_a_service_to_a_stack_that_it_has_left()
+    {
+        FailWith("bad");
+        Create(1, u => u.FailureAction = Action.Rollback);
+        _manager.Update(static s => s.Annotations.Labels[Specs.StackLabels.Namespace] = "bank");
+        _manager.Update(LittleManager.Image("bad") + (static s => s.Annotations.Labels.Remove(Specs.StackLabels.Namespace)));
+
+        RunUntilState(State.RollbackCompleted);
+
+        Assert.Equal(1, RunningOf("redis:1"));
+        Assert.Null(Specs.StackLabels.StackOf(_manager.Service().Spec.Annotations));
+    }
+
+    [Fact]
     public void A_rollback_that_fails_is_paused_and_never_rolled_back()
     {
         bool broken = false;

@@ -121,7 +121,7 @@ internal static class PlanWriter
                 break;
             case UpdateTransition.RollBack:
                 status.State = UpdateStatus.Types.UpdateState.RollbackStarted;
-                service.Spec = service.PreviousSpec;
+                service.Spec = WithoutEnteringStack(service.PreviousSpec, service.Spec);
                 service.SpecVersion = service.PreviousSpecVersion;
                 service.PreviousSpec = null;
                 service.PreviousSpecVersion = null;
@@ -130,5 +130,22 @@ internal static class PlanWriter
                 break;
         }
         tx.Update(service);
+    }
+
+    // Nobody authorizes an automatic rollback, and the stack that a service has left may belong to another team by now.
+    private static ServiceSpec WithoutEnteringStack(ServiceSpec previous, ServiceSpec current)
+    {
+        string? earlierStack = StackLabels.StackOf(previous.Annotations), stack = StackLabels.StackOf(current.Annotations);
+        if (earlierStack is null || earlierStack == stack)
+        {
+            return previous;
+        }
+        ServiceSpec restored = previous.Clone();
+        restored.Annotations.Labels.Remove(StackLabels.Namespace);
+        if (stack is not null)
+        {
+            restored.Annotations.Labels[StackLabels.Namespace] = stack;
+        }
+        return restored;
     }
 }

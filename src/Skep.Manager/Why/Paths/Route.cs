@@ -160,11 +160,11 @@ internal sealed class Route(PlacedTask source, Destination to, uint port)
         return Step("port", Result.Failed, $"nothing listening on port {port} of {tasks}{hint}", fix);
     }
 
-    // Of the two ends of a connection that got no response, the one that its node reports a problem with.
+    // Of the two ends of a connection that got no response, the one whose container differs from its task.
     private PlacedTask? UnreachableTask(NetworkProbeResult probes) => (port == 0 ? Peers : _sample)
         .Where(peer => peer.Node.Id != source.Node.Id && OutcomeOf(peer.Address, probes) is not (Outcome.Connected or Outcome.Refused))
         .SelectMany(peer => (PlacedTask[])[source, peer])
-        .FirstOrDefault(static t => TaskExplainer.IsImpaired(t.Task));
+        .FirstOrDefault(static t => TaskReplacement.IsAdvisedIn(t.Task.Status.Err));
 
     private bool HasResponded(string nodeId, NetworkProbeResult probes) =>
         _sample.Any(t => t.Node.Id == nodeId && OutcomeOf(t.Address, probes) is Outcome.Connected or Outcome.Refused);

@@ -230,6 +230,11 @@ public sealed class What_earlier_releases_stored
     private static async Task PipelineContinuesAsync(SkepCluster c, string release)
     {
         long[] counted = [];
+        if (HasStacks(release))
+        {
+            // Its pipeline uses transactions, and access was closed without an ACL for them. Earlier pipelines need none.
+            await c.OkAsync("streams", "allow", "admin", "administer", "*", "--transactional-id", "*");
+        }
         await c.OkAsync("service", "scale", "pipeline-visitors=1");
         _ = (await StreamsAsync(c, release, "admin", """{"user":{"id":"wasp"},"status":200}""", "produce", "visits")).Ok;
         await Wait.Until(

@@ -18,6 +18,7 @@ public sealed class Networks_during_a_leader_change(Networks_during_a_leader_cha
         LanCluster c = await fixture.GetAsync();
         Daemon leader = await c.Skep.LeaderAsync();
         LanNode lost = c.Nodes.Single(n => n.Daemon == leader);
+        double oldTerm = await lost.MetricAsync(Term); // now, because a busy machine may hold another election before the fault
         LanNode[] others = [.. c.Nodes.Where(n => n != lost)];
         c.Skep.Ask(others[0].Daemon);
         string service = $"web-{fault}";
@@ -30,7 +31,6 @@ public sealed class Networks_during_a_leader_change(Networks_during_a_leader_cha
             .. c.Nodes.Select(node => (c.Outside.Network, node.Address, published)),
         ]);
         await traffic.ContinuesAsync();
-        double oldTerm = await lost.MetricAsync(Term);
 
         leader.Signal(fault == "killed" ? Posix.Kill : Posix.Stop);
         try

@@ -110,6 +110,48 @@ public sealed class The_name_of_a_stack : IAsyncLifetime
     public void Lets_the_secrets_permission_for_its_team_add_a_secret() =>
         Assert.Null(RefusalOf("viewer+secrets for team=a", "Control/CreateSecret", team: "a"));
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Is_not_opened_by_a_secret_that_a_user_with_the_permission_for_all_secrets_has_labelled(bool hasService)
+    {
+        const string KeeperOfSecrets = "operator for team=b, viewer+secrets";
+        Assert.Null(RefusalOf(KeeperOfSecrets, "Control/CreateSecret"));
+        await _store.UpdateAsync(tx =>
+        {
+            tx.Create(new Secret { Id = "planted", Spec = new() { Annotations = InBank("planted", "b") } });
+            if (!hasService)
+            {
+                tx.Remove<Service>("hidden");
+                PutDeployment(tx, "a");
+            }
+        });
+
+        Assert.Equal(Refused, RefusalOf(KeeperOfSecrets, "Stacks/Deploy"));
+        Assert.Equal(Refused, RefusalOf(KeeperOfSecrets, "Control/CreateService"));
+    }
+
+    [Fact]
+    public async Task Is_not_opened_by_a_network_that_another_team_may_use()
+    {
+        await _store.UpdateAsync(
+            static tx => tx.Create(new Network { Id = "edge", Spec = new() { Annotations = InBank("edge", "b") } }));
+
+        Assert.Equal(Refused, RefusalOf(AllOfB, "Stacks/Deploy"));
+    }
+
+    [Theory]
+    [InlineData("Control/UpdateService")]
+    [InlineData("rollback")]
+    public async Task Gives_no_precedence_to_a_team_that_moves_an_older_service_in(string way)
+    {
+        await _store.UpdateAsync(
+            static tx => tx.Create(new Service { Id = "guest", Spec = new() { Annotations = InBank("guest", "b") } }));
+
+        Assert.StartsWith("stack bank is shared with another team", RefusalOf(AllOfB, way));
+        Assert.Null(RefusalOf(AllOfB, "Control/CreateService"));
+    }
+
     [Fact]
     public async Task Stays_open_to_each_team_that_shares_it_until_its_objects_are_removed()
     {

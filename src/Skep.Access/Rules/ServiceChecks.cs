@@ -44,7 +44,7 @@ internal static class ServiceChecks
     public static void Change(Caller caller, Service stored, ServiceSpec wanted)
     {
         caller.Require(Permission.Operate, wanted.Annotations, "the changed service");
-        StackNameChecks.CheckLabel(caller, Permission.Operate, wanted.Annotations, stored.Spec.Annotations);
+        StackNameChecks.CheckMove(caller, wanted.Annotations, stored.Spec.Annotations);
         CheckLabels(caller, SkepLabels.GrantedBy(wanted, stored));
         RouteChecks.Check(caller, wanted, stored);
         if (!ProgramOf(wanted).Equals(ProgramOf(stored.Spec)))

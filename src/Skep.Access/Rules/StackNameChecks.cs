@@ -20,6 +20,20 @@ internal static class StackNameChecks
         }
     }
 
+    /// <summary>Checks the new labels of a service that exists.</summary>
+    public static void CheckMove(Caller caller, Annotations? wanted, Annotations stored)
+    {
+        if (StackLabels.StackOf(wanted) is not { } stack || stack == StackLabels.StackOf(stored))
+        {
+            return;
+        }
+        Check(caller, Permission.Operate, stack);
+        if (caller.ObjectsByStack[stack].OfType<Service>().Any(other => !caller.Has(Permission.Operate, other.Spec.Annotations)))
+        {
+            throw Refusal.Denied(StackOwnership.RefusalToMoveInto(stack));
+        }
+    }
+
     /// <summary>Requires that a stack is free, or that the caller has a part in it by the operator role or by a permission.</summary>
     public static void Check(Caller caller, Permission permission, string stack)
     {

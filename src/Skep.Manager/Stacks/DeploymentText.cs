@@ -9,6 +9,7 @@ internal static class DeploymentText
 {
     // A deployment with a message in each step must still fit into a transaction.
     private const int MaxMessageBytes = 600;
+    private const int MaxNamesShown = 5;
 
     /// <summary>A deployment as clients see it.</summary>
     /// <param name="progress">The progress of the service of an applied step.</param>
@@ -62,6 +63,12 @@ internal static class DeploymentText
     public static string BlockedByOthers(string stack) =>
         $"a deployment of services that you may not operate is in progress in stack {UserText.Short(stack)}: wait for it, or ask an "
         + "administrator to replace it";
+
+    /// <summary>The warning for a stack's first deployment, if the stack has services that its file does not declare.</summary>
+    public static string HasEarlierServices(string stack, IReadOnlyList<string> names) =>
+        $"stack {UserText.Short(stack)} already has {UserText.Count(names.Count, "other service")} "
+        + $"({string.Join(", ", names.Take(MaxNamesShown))}), whose operators share the stack with you: if that is not intended, "
+        + "deploy with --prune or choose another name";
 
     /// <summary>Shortens a message to the size that a step stores, and to one line.</summary>
     public static string Cut(string message)

@@ -126,7 +126,19 @@ internal sealed class StackPlanner
             "services",
             "the stack has no services: add one or activate a profile, or remove the stack with swarmctl stack rm");
         CheckOwnership(errors);
+        WarnAboutEarlierServices();
         _result.Plan.Errors.Add(errors.All);
+    }
+
+    // Anyone can put a service into a stack whose name is free. Only a role for all its services gets past that.
+    private void WarnAboutEarlierServices()
+    {
+        List<string> names =
+            [.. _stack.UndeclaredServices.Where(s => _scope.Allows(s.Spec.Annotations)).Select(StackObjects.NameOf)];
+        if (_result.Previous is null && !_request.Prune && names.Count > 0)
+        {
+            _result.Plan.Warnings.Add(new SpecProblem { Message = DeploymentText.HasEarlierServices(_objects.Stack, names) });
+        }
     }
 
     // Authorization has checked the name too, but another team's first deployment may have been committed since.

@@ -16,18 +16,21 @@ public static class StackOwnership
     /// <param name="latest">Its latest deployment, or null.</param>
     public static bool Admits(IEnumerable<IStoreObject> members, StoredDeployment? latest, IReadOnlyCollection<string> anyLabel)
     {
+        // Other teams may need labels on a stack's networks and secrets to use them, and a user can have the permission to label all
+        // secrets. So the services decide, and the other objects only in their absence.
         var scope = new LabelScope(anyLabel);
-        if (members.Any(member => scope.Allows(StackObjects.AnnotationsOf(member))))
+        if (members.OfType<Service>().Any())
         {
-            return true;
+            return members.OfType<Service>().Any(IsCallers);
         }
+        List<IStoreObject> networksAndConfigs = [.. members.Where(static member => member is not Secret)];
+        if (latest is not null || networksAndConfigs.Count > 0)
+        {
+            return networksAndConfigs.Exists(IsCallers) || (latest is not null && IsWithin(latest, anyLabel));
+        }
+        return !members.Any() || members.Any(IsCallers);
 
-        // A deployment stands for its services only while there are none, so removing a team's objects ends its part.
-        if (latest is not null && !members.OfType<Service>().Any())
-        {
-            return IsWithin(latest, anyLabel);
-        }
-        return !members.Any();
+        bool IsCallers(IStoreObject member) => scope.Allows(StackObjects.AnnotationsOf(member));
     }
 
     /// <summary>The error for a caller that a stack does not admit. It says nothing about the stack's objects or users.</summary>
@@ -37,6 +40,11 @@ public static class StackOwnership
         return $"stack {name} belongs to another team: choose another name, or ask an administrator for the operator role for "
             + $"{StackLabels.Namespace}={name}";
     }
+
+    /// <summary>The error for an existing service that would enter a shared stack, where its age would give its team precedence.</summary>
+    public static string RefusalToMoveInto(string stack) =>
+        $"stack {UserText.Short(stack)} is shared with another team, so an existing service cannot be moved into it: create a new "
+        + "service there, or ask an administrator";
 
     /// <summary>Whether a deployment is the caller's: it has a label of all its services, or all labels of its author.</summary>
     public static bool IsWithin(StoredDeployment deployment, IReadOnlyCollection<string> anyLabel) =>

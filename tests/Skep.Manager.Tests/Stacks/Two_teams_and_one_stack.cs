@@ -29,6 +29,17 @@ public sealed class Two_teams_and_one_stack
     }
 
     [Fact]
+    public void The_first_deployment_warns_about_a_service_that_was_put_into_the_stack_before()
+    {
+        _cluster.Manager.Write(static tx => tx.Create(new Service { Id = "planted", Spec = ServiceOf("b", "").Spec }));
+
+        SpecProblem warning = Assert.Single(_cluster.Plan(Request("a").Stack).Warnings);
+
+        Assert.StartsWith("stack shop already has 1 other service (shop_b), whose operators share", warning.Message);
+        Assert.Empty(_cluster.Plan(Request("a").Stack, prune: true).Warnings);
+    }
+
+    [Fact]
     public void A_stack_without_services_stays_with_the_team_of_its_network()
     {
         DeployStackRequest request = Request("a");

@@ -25,7 +25,9 @@ internal sealed class Routes(LocalEngine engine, SystemRoutes system, EventRoute
         bool isSwarm = request.Path is [var root, ..] && SwarmRoots.Contains(root);
         if (!request.IsManager && !isSwarm && engine.Exists)
         {
-            await engine.ForwardAsync(request);
+            // Some clients negotiate the API version from the body of this response.
+            bool asksForVersion = request is { Method: "GET", Path: ["version"] };
+            await (asksForVersion ? system.VersionAsync(request) : engine.ForwardAsync(request));
             return;
         }
         request.Version.CheckSupported();

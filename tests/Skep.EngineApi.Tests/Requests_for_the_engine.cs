@@ -165,6 +165,7 @@ public sealed class Requests_for_the_engine : TestApi
         using HttpResponseMessage ping = await Http.GetAsync(new Uri("/_ping", UriKind.Relative));
 
         Assert.Equal(["1.47"], ping.Headers.GetValues("Api-Version"));
+        Assert.Contains("\"ApiVersion\":\"1.47\"", await Http.GetStringAsync(new Uri("/version", UriKind.Relative)));
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class DockerExecutor : IExecutor
             new EngineHealth(engine, events, options, logger),
             new NodeImages(engine, options, logger),
             new LogRotation(engine, options.Time),
-            new TaskFiles(Path.Combine(options.StateDirectory, "worker", "files")),
+            new TaskFiles(Path.Combine(options.StateDirectory, "worker", "files"), logger),
             new StopMarks(Path.Combine(options.StateDirectory, "worker", "stopping")),
             new StopMarks(Path.Combine(options.StateDirectory, "worker", "unhealthy")),
             new EngineOverlays(engine, options.StateDirectory, logger),

@@ -31,6 +31,9 @@ internal static partial class DockerLog
     [LoggerMessage(8322, LogLevel.Warning, "failed to reconnect {Target} of task {TaskId} to the Engine API: {Reason}")]
     public static partial void SocketLost(ILogger logger, string target, string taskId, string reason);
 
+    [LoggerMessage(8323, LogLevel.Warning, "tasks cannot execute their configs, because {Directory} stays mounted with noexec: {Reason}")]
+    public static partial void FilesNotExecutable(ILogger logger, string directory, string reason);
+
     [LoggerMessage(7210, LogLevel.Information, "created the engine's network {Bridge} for the overlay network {Network}")]
     public static partial void NetworkCreated(ILogger logger, string bridge, string network);
 

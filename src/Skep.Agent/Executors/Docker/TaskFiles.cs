@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Docker.Swarmkit.V1;
+using Microsoft.Extensions.Logging;
 using Engine = Docker.DotNet.Models;
 
 namespace Skep.Agent.Executors.Docker;
@@ -9,7 +10,7 @@ namespace Skep.Agent.Executors.Docker;
 /// Writes secrets and configs as files to a tmpfs that only root can read. From there they are mounted into the containers. They exist from
 /// before the container starts until it is removed.
 /// </summary>
-internal sealed partial class TaskFiles(string directory)
+internal sealed partial class TaskFiles(string directory, ILogger logger)
 {
     private const uint GoPermissionBits = 0x1FF;
     private const string SecretsTarget = "/run/secrets";
@@ -160,12 +161,16 @@ internal sealed partial class TaskFiles(string directory)
     // root these calls fail, which is no reason to reject files that are only read.
     private void AllowExecution(bool isMountPoint)
     {
-        if (!isMountPoint)
+        int result = isMountPoint ? 0 : Mount(directory, directory, "", Bind, "");
+        if (result == 0)
         {
-            _ = Mount(directory, directory, "", Bind, "");
+            result = Mount("", directory, "", Remount | Bind | NoSuid | NoDev, "");
         }
 
-        _ = Mount("", directory, "", Remount | Bind | NoSuid | NoDev, "");
+        if (result != 0)
+        {
+            DockerLog.FilesNotExecutable(logger, directory, Marshal.GetLastPInvokeErrorMessage());
+        }
     }
 
     /// <summary>The nearest mount at or above a path.</summary>

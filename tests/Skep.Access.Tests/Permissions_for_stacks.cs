@@ -149,6 +149,7 @@ public sealed class Permissions_for_stacks : IAsyncLifetime
         await _store.UpdateAsync(tx =>
         {
             tx.Remove<Service>("a-id");
+            tx.Remove<Service>("b-id");
             tx.Create(new Secret { Id = "next-id", Spec = new() { Annotations = next } });
         });
         StackSpec stack = Stack(SpecOf("a", secret: "a"));

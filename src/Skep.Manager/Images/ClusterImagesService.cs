@@ -126,7 +126,8 @@ public sealed class ClusterImagesService : ClusterImages.ClusterImagesBase
         {
             yield return $"no node has the image's platform, {platform.Os}/{platform.Architecture}: build it with --platform";
         }
-        if (all.List<Node>().Count(static n => n.Description is not null && LabelLevel.Of(n) <= LabelLevel.Initial) is > 0 and var count)
+        int count = all.List<Node>().Count(static n => n.Description is not null && !n.Supports(Feature.ClusterImages));
+        if (count > 0)
         {
             yield return $"{UserText.Count(count, "node")} (Docker Engine or 0.2.0) cannot run the cluster's images: upgrade them, or use "
                 + "a registry and deploy with --no-build";

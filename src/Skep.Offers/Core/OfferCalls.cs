@@ -193,7 +193,7 @@ internal sealed class OfferCalls(Books books, TaskKeeper tasks, Reservations res
             return new(
                 "the offer was rescinded: its resources are no longer free", StatusReason.ReasonInvalidOffers, RunState.TaskDropped);
         }
-        if (FrameworkTasks.CheckOf(task.Stored) is not null && LabelLevel.Of(state.Node) <= LabelLevel.Initial)
+        if (FrameworkTasks.CheckOf(task.Stored) is not null && !state.Node.Supports(Feature.FrameworkHealthChecks))
         {
             return new($"{node.Facts.Hostname} runs only health checks of the type COMMAND: HTTP and TCP need a node of Skep 0.3 or later");
         }

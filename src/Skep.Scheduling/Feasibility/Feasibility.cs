@@ -74,7 +74,7 @@ public static class Feasibility
         {
             return FeasibilityFilters.HostOptions;
         }
-        if ((look & FeasibilityFilters.ClusterImage) != 0 && task.HasClusterImage && LabelLevel.Of(node.Node) <= LabelLevel.Initial)
+        if ((look & FeasibilityFilters.ClusterImage) != 0 && task.HasClusterImage && !node.Node.Supports(Feature.ClusterImages))
         {
             return FeasibilityFilters.ClusterImage;
         }

@@ -75,7 +75,7 @@ internal static class NetworkReport
 
     // Later agents advertise either a data path or the reason why they have none.
     private static bool IsReleased(Node node) => DataPathLabels.ValueOf(node, DataPathLabels.Unavailable).Length == 0
-        && DataPathLabels.ValueOf(node, SkepMark.EngineLabel) is "0.1.0" or "0.2.0";
+        && SkepMark.IsOn(node) && !node.Supports(Feature.DataPath);
 
     private static string NameOf(NodeKind? kind) => kind == NodeKind.Skep ? "Skep node" : "Docker Engine";
 }

@@ -32,7 +32,7 @@ public static class LabelLevel
     {
         null => 0,
         var labels when int.TryParse(labels.GetValueOrDefault(EngineLabel), CultureInfo.InvariantCulture, out int level) => level,
-        var labels => labels.GetValueOrDefault(SkepMark.EngineLabel) is null or "0.1.0" ? 0 : Initial,
+        _ => node.Supports(Feature.ServiceLabels) ? Initial : 0,
     };
 
     /// <summary>The level that a spec version records; 0 if it records none.</summary>

@@ -16,9 +16,6 @@ public static class StoreFormat
 
     internal static ReadOnlySpan<byte> Header => [0, Compact];
 
-    /// <summary>Whether a release of Skep reads <see cref="Compact"/>.</summary>
-    public static bool IsSupportedBy(string? version) => version is not (null or "0.1.0" or "0.2.0");
-
     /// <summary>The cluster objects that a log entry writes.</summary>
     public static IEnumerable<Cluster> ClustersIn(ReadOnlySpan<byte> entry) =>
         Decode(entry).Select(static record => record.Action.Cluster).OfType<Cluster>();

@@ -23,8 +23,8 @@ internal static class Guarantee
             return await ProbeAsync(streams, definition, ct) is { } failure ? throw new UserException(failure) : true;
         }
         Node? old = (await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes.FirstOrDefault(
-            static n => n.Description?.Engine?.Labels.GetValueOrDefault(SkepMark.EngineLabel) == PipelineService.OldVersion);
-        string? obstacle = old is not null ? $"node {old.Description.Hostname} runs Skep {PipelineService.OldVersion}"
+            static n => n.Supports(Feature.Pipelines) && !n.Supports(Feature.PipelineTransactions));
+        string? obstacle = old is not null ? $"node {old.Description.Hostname} runs Skep {SkepMark.VersionOf(old)}"
             : existing is not null && PipelineService.UserOf(existing) != streams.Login()?.User
                 ? "its tasks' permissions can only be checked with the same --user as theirs"
             : await ProbeAsync(streams, definition, ct);

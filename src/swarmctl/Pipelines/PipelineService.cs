@@ -14,8 +14,8 @@ namespace Swarmctl.Pipelines;
 /// <summary>The service that runs a pipeline, and the config that holds its definition.</summary>
 internal static class PipelineService
 {
-    /// <summary>The release whose tasks have neither transactions nor all of the syntax.</summary>
-    public const string OldVersion = "0.2.0";
+    // The one release whose tasks have neither transactions nor all of the syntax. A constraint cannot compare versions.
+    private const string OldVersion = "0.2.0";
 
     private static readonly string NotOnOldNodes = $"engine.labels.{SkepMark.EngineLabel}!={OldVersion}";
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(30);

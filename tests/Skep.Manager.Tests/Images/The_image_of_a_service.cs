@@ -1,10 +1,10 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Api;
 using Skep.Manager.Images;
 using Skep.Manager.Tests.Control;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.Why;
-using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.TestObjects;
 using Skep.V1;
@@ -147,7 +147,7 @@ public sealed class The_image_of_a_service : IDisposable
     {
         var cluster = new StackCluster();
         Node node = OnAmd64(A.Node("capable"));
-        node.Description.Engine.Labels[LabelLevel.EngineLabel] = $"{SkepLabels.Level}";
+        node.Description.Engine.Labels[SkepMark.EngineLabel] = SkepMark.Version;
         cluster.Manager.Write(tx => tx.Create(node));
         return cluster;
     }

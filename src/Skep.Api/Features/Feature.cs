@@ -1,0 +1,51 @@
+namespace Skep.Api;
+
+/// <summary>
+/// Something that only some releases can do. This table is the one place that compares versions. Each entry says who needs the
+/// feature before it may be used.
+/// </summary>
+/// <param name="Since">The first release that has it.</param>
+public sealed record Feature(Version Since)
+{
+    private static readonly Version Release02 = new(0, 2, 0);
+    private static readonly Version Release03 = new(0, 3, 0);
+    private static readonly Version Release04 = new(0, 4, 0);
+
+    /// <summary>The first set of <c>skep.*</c> labels. The task's node needs it. Later releases advertise their set.</summary>
+    public static Feature ServiceLabels { get; } = new(Release02);
+
+    /// <summary>Tasks of pipelines. The task's node needs it.</summary>
+    public static Feature Pipelines { get; } = new(Release02);
+
+    /// <summary>Pipelines that write each result exactly once. All nodes that run pipelines need it.</summary>
+    public static Feature PipelineTransactions { get; } = new(Release03);
+
+    /// <summary>Overlay networks. The task's node needs it.</summary>
+    public static Feature DataPath { get; } = new(Release03);
+
+    /// <summary>Images that the managers store. The task's node needs it.</summary>
+    public static Feature ClusterImages { get; } = new(Release03);
+
+    /// <summary>HTTP and TCP health checks of frameworks. The task's node needs it.</summary>
+    public static Feature FrameworkHealthChecks { get; } = new(Release03);
+
+    /// <summary>The store's format 2. All managers need it.</summary>
+    public static Feature StoreFormat2 { get; } = new(Release03);
+
+    /// <summary>Moves, backups and restores. All managers and the volume's nodes need it.</summary>
+    public static Feature VolumeOperations { get; } = new(Release03);
+
+    /// <summary>Reports of volumes, and the check of their identities. The volume's node needs it.</summary>
+    public static Feature VolumeIdentities { get; } = new(Release04);
+
+    /// <summary>Pulling an image before there is a task for it. The node needs it.</summary>
+    public static Feature ImagePulls { get; } = new(Release04);
+
+    /// <param name="version">A version of Skep, such as 0.3.1 or 0.4.0-rc.1; null for a Docker Engine.</param>
+    public bool IsIn(string? version)
+    {
+        ReadOnlySpan<char> text = version;
+        int suffix = text.IndexOfAny('-', '+');
+        return Version.TryParse(suffix < 0 ? text : text[..suffix], out Version? parsed) && parsed >= Since;
+    }
+}

@@ -1,7 +1,7 @@
 namespace Skep.Acceptance.Install;
 
 /// <summary>Bare machines become a cluster by one command each, take another build, and are left as they were.</summary>
-public sealed class From_nothing_to_a_cluster(Packages packages) : IClassFixture<Packages>
+public sealed class From_nothing_to_a_cluster(Packages packages)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 

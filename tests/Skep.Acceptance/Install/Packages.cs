@@ -1,6 +1,6 @@
 namespace Skep.Acceptance.Install;
 
-/// <summary>The packages of the binaries under test, built once for the tests of a class.</summary>
+/// <summary>The packages of the binaries under test, built once, when a test first needs them.</summary>
 public sealed class Packages : IDisposable
 {
     private readonly Lazy<Task<string>> _directory = new(() => MakeAsync());

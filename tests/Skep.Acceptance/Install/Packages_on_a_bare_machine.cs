@@ -3,7 +3,7 @@ using Docker.Swarmkit.V1;
 namespace Skep.Acceptance.Install;
 
 /// <summary>What the packages bring to a machine that has nothing of Skep, and what is left when they go.</summary>
-public sealed class Packages_on_a_bare_machine(Packages packages) : IClassFixture<Packages>
+public sealed class Packages_on_a_bare_machine(Packages packages)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 

@@ -12,6 +12,7 @@ using Skep.Agent.Executors;
 using Skep.Agent.Metering;
 using Skep.Agent.Session;
 using Skep.Agent.Tasks;
+using Skep.Agent.Volumes;
 using Skep.Identity.Files;
 using Skep.Identity.Joining;
 using Skep.Networking;
@@ -119,7 +120,10 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
         await using NodeEndpoints endpoints = Endpoints;
         _description = await _describer.DescribeAsync(ct);
         using var displays = new TaskDisplays(Path.Combine(options.Directory, "displays"), options.Time, logger);
-        await using var worker = new Worker(store, executor, _reports, displays, endpoints, () => _description, options.Time, logger);
+        await using var worker = new Worker(store, executor, _reports, displays, endpoints, () => _description, options.Time, logger)
+        {
+            Volumes = new(executor.Volumes, Sessions, options.Time, logger),
+        };
         await using var connections = new ConnectionListener(worker, executor, Network, options.Directory, options.Time, logger);
         worker.Resume();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _leaving.Token);
@@ -184,6 +188,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
                             usage.RunAsync(new(channel), options.Random.NextDouble(), token),
                             connections.RunAsync(channel, () => options.OpenChannel(manager), token),
                             _health.RunAsync(new(channel), token),
+                            worker.Volumes!.RunAsync(channel.CreateCallInvoker(), token),
                             Endpoints.Session.RunAsync(new(channel), token),
                             Sessions.RunAsync(channel.CreateCallInvoker(), token),
                         ],

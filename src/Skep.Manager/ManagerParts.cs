@@ -140,7 +140,8 @@ public sealed class ManagerParts : IAsyncDisposable
             IsDiskFull = () => members.IsDiskFull,
         };
         Rollouts = new RolloutsService(store, Why, time);
-        Stacks = new StacksService(store, fleet, Why, time, logs.CreateLogger<StacksService>());
+        var nodeVolumes = new NodeVolumes(connections, time);
+        Stacks = new StacksService(store, fleet, Why, time, logs.CreateLogger<StacksService>()) { PullImage = nodeVolumes.PullAsync };
         Plans = new PlansService(store, fleet, time);
         Jobs = new JobsService(store, time);
         Moves = new MovesService(store, fleet, time, logs.CreateLogger<MovesService>());
@@ -150,7 +151,10 @@ public sealed class ManagerParts : IAsyncDisposable
         LogBroker = new LogBrokerService(hub);
         Logs = new LogsService(hub);
         Connections = new TaskConnectionsService(connections, transport.BytesOf, time);
-        Volumes = new VolumesService(store, new NodeVolumes(connections, time).DeleteAsync, time, logs.CreateLogger<VolumesService>());
+        Volumes = new VolumesService(store, nodeVolumes.DeleteAsync, time, logs.CreateLogger<VolumesService>())
+        {
+            InspectOnNode = nodeVolumes.InspectAsync,
+        };
         Watch = new WatchService(store);
         RegistryLogins = new RegistryLoginsService(store, time);
         Attachments = new ResourceAllocatorService(store, time);
@@ -372,6 +376,7 @@ public sealed class ManagerParts : IAsyncDisposable
             .. ClusterFindings.OfNodes(store, cluster.Nodes, Managers.Describe(), cluster.Now),
             .. ServiceFindings.Of(Why.Digest.Services(static _ => true), cluster),
             .. ClusterFindings.OfDisks(NodeHealth.AllFullDisks(), cluster.Nodes),
+            .. ClusterFindings.OfVolumes(store.Read(VolumeFaults.All)),
             .. ClusterFindings.OfStreams(Streams, cluster.Nodes),
             .. ClusterFindings.OfCertificates(HttpRoutes.TroubledCertificates()),
             .. ClusterFindings.OfBackups(store.Read(BackupSchedules.All), cluster.Now),

@@ -18,6 +18,9 @@ internal static class StoredVolumes
     /// <summary>The records, by a hash of their names.</summary>
     public static StoredKind<StoredVolume> Kind { get; } = new("skep.volume.v1", StoredVolume.Parser);
 
+    /// <summary>What each node has last reported of its disk, by the node's ID.</summary>
+    public static StoredKind<VolumeReport> Inventories { get; } = new("skep.volume-inventory.v1", VolumeReport.Parser);
+
     /// <summary>The moves, backups and restores that have not ended, by ID.</summary>
     public static StoredKind<StoredVolumeOperation> Operations { get; } =
         new(ConfidentialKinds.Prefix + "volume-operation.v1", StoredVolumeOperation.Parser);

@@ -6,6 +6,12 @@ namespace Skep.Specs;
 /// <summary>Reads from a spec which mounts are named volumes with data on the node's own disk.</summary>
 public static class NamedVolumes
 {
+    /// <summary>How many volumes a node reports at most.</summary>
+    public const int MaxReported = 2_000;
+
+    // A name with the slot's number in it stands for one volume per replica.
+    private const int MaxSlots = 100;
+
     // An engine stores a volume in a directory of its name.
     private const int MaxNameLength = 255;
 
@@ -19,9 +25,46 @@ public static class NamedVolumes
 
     /// <summary>Whether a mount is a named volume of the local driver that is neither a network file system nor in memory.</summary>
     public static bool IsLocal(Mount mount) => mount is { Type: Mount.Types.Type.Volume, Source.Length: > 0 }
-        && (mount.VolumeOptions?.DriverConfig is not { } driver
-            || (driver.Name is "" or "local" && driver.Options.GetValueOrDefault("type") is not
-                ("nfs" or "nfs4" or "cifs" or "smb3" or "ceph" or "glusterfs" or "tmpfs")));
+        && (mount.VolumeOptions?.DriverConfig is not { } driver || IsLocal(driver.Name, driver.Options.GetValueOrDefault("type")));
+
+    /// <summary>Whether a volume with this driver, and this value of the option <c>type</c>, has its data on the node's disk.</summary>
+    public static bool IsLocal(string driver, string? type) =>
+        driver is "" or "local" && type is not ("nfs" or "nfs4" or "cifs" or "smb3" or "ceph" or "glusterfs" or "tmpfs");
+
+    /// <summary>The named local volumes that a task mounts.</summary>
+    public static List<string> MountedBy(SwarmTask task) =>
+    [
+        .. (task.Spec?.Container?.Mounts ?? []).Where(IsLocal).Select(mount => NameInSlot(mount, task, task.Slot)).OfType<string>()
+            .Distinct(),
+    ];
+
+    /// <summary>The named local volumes that a task mounts writable, with their paths in it.</summary>
+    public static IEnumerable<(string Volume, string Target)> WrittenBy(SwarmTask task) =>
+        from mount in task.Spec?.Container?.Mounts ?? []
+        where IsLocal(mount) && !mount.Readonly
+        let volume = NameInSlot(mount, task, task.Slot)
+        where volume is not null
+        select (volume, mount.Target);
+
+    /// <summary>The named local volumes that the tasks of a spec would mount writable; none if it has no replicas.</summary>
+    public static IEnumerable<(string Volume, string Target)> WrittenBy(ServiceSpec? spec)
+    {
+        if (spec is null or { Replicated.Replicas: 0 })
+        {
+            return [];
+        }
+        return SlotsWithOwnVolumes(spec)
+            .SelectMany(slot => WrittenBy(new SwarmTask { ServiceAnnotations = spec.Annotations, Spec = spec.Task, Slot = slot }))
+            .Distinct();
+    }
+
+    /// <summary>The first slot of a spec, and the further ones if the names of their volumes may differ.</summary>
+    public static IEnumerable<ulong> SlotsWithOwnVolumes(ServiceSpec spec)
+    {
+        bool hasTemplates = (spec.Task?.Container?.Mounts ?? []).Any(static m => m.Source.Contains("{{", StringComparison.Ordinal));
+        ulong count = Math.Clamp(hasTemplates ? spec.Replicated?.Replicas ?? 1 : 1, 1, MaxSlots);
+        return Enumerable.Range(1, (int)count).Select(static slot => (ulong)slot);
+    }
 
     /// <summary>
     /// The name of a mount's volume in a slot of the task's service. Null if an engine would refuse the name, or if it depends on the node

@@ -11,6 +11,9 @@ public static class StackLabels
     /// <summary>A service's image as the file names it, before it is pinned to a digest.</summary>
     public const string Image = "com.docker.stack.image";
 
+    /// <summary>Skep's own: the service for which a deployment has scaled this one to 0, because both write to a volume.</summary>
+    public const string StoppedFor = "skep.stack.stopped-for";
+
     /// <summary>The stack that an object belongs to, or null.</summary>
     public static string? StackOf(Annotations? annotations) => annotations?.Labels.GetValueOrDefault(Namespace);
 }

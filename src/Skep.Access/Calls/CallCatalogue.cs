@@ -189,7 +189,7 @@ public static class CallCatalogue
             ("CannotManage", OfManagers), ("Backup", Write(Closed))),
         .. Own(
             nameof(Volumes), static () => Volumes.Descriptor,
-            ("List Inspect", Read(Everywhere(View))), ("Release Remove", Write(Everywhere(Operate)))),
+            ("List Inspect", Read(Everywhere(View))), ("Release Remove", Write(Everywhere(Operate))), ("Report", OfNodes)),
         .. Own(
             nameof(VolumeOperations), static () => VolumeOperations.Descriptor,
             ("Get List ListSchedules", AtLeader(Everywhere(View))), ("Move Evacuate Cancel", Write(Everywhere(Operate))),

@@ -104,14 +104,26 @@ internal sealed class ConnectionListener(
         }
     }
 
-    private async Task<ConnectionEnd> RemoveVolumeAsync(string name)
+    // The leader's requests that have one response, and concern no task.
+    private async Task<ConnectionEnd> RespondAsync(ConnectionRequest request)
     {
+        CancellationToken ct = _stopping.Token;
         try
         {
-            await (executor.Volumes?.RemoveAsync(name, _stopping.Token) ?? Task.CompletedTask);
-            return new ConnectionEnd();
+            switch (request.KindCase)
+            {
+                case ConnectionRequest.KindOneofCase.InspectVolume:
+                    DiskVolume? found = executor.Volumes is { } volumes ? await volumes.InspectAsync(request.InspectVolume, ct) : null;
+                    return new ConnectionEnd { Volume = found ?? new() { Name = request.InspectVolume } };
+                case ConnectionRequest.KindOneofCase.PullImage:
+                    await executor.PullAsync(request.PullImage.Image, request.PullImage.RegistryAuth, ct);
+                    return new ConnectionEnd();
+                default:
+                    await (executor.Volumes?.RemoveAsync(request.RemoveVolume, ct) ?? Task.CompletedTask);
+                    return new ConnectionEnd();
+            }
         }
-        catch (TaskTemporaryException e)
+        catch (Exception e) when (e is TaskTemporaryException or TaskRejectedException)
         {
             return new ConnectionEnd { Error = e.Message };
         }
@@ -119,9 +131,9 @@ internal sealed class ConnectionListener(
 
     private async Task<ConnectionEnd> CarryAsync(ConnectionRequest request, ClientFrames client, IClientStreamWriter<TaskFrame> responses)
     {
-        if (request.KindCase == ConnectionRequest.KindOneofCase.RemoveVolume)
+        if (request.HasRemoveVolume || request.HasInspectVolume || request.PullImage is not null)
         {
-            return await RemoveVolumeAsync(request.RemoveVolume);
+            return await RespondAsync(request);
         }
 
         if (request.Volume is { } volume)

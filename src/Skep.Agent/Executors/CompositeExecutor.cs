@@ -64,6 +64,9 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
 
     public IVolumeDirectories? Volumes => executors.Select(static e => e.Volumes).FirstOrDefault(static volumes => volumes is not null);
 
+    public Task PullAsync(string image, string registryAuth, CancellationToken ct) =>
+        Task.WhenAll(executors.Select(executor => executor.PullAsync(image, registryAuth, ct)));
+
     public IController CreateController(SwarmTask task, ITaskDependencies dependencies)
     {
         return executors.FirstOrDefault(e => e.Handles(task))?.CreateController(task, dependencies)

@@ -35,6 +35,11 @@ public interface IExecutor : IAsyncDisposable
     /// <summary>Null if this executor has no named volumes.</summary>
     IVolumeDirectories? Volumes => null;
 
+    /// <summary>Pulls an image for a task that does not exist yet.</summary>
+    /// <exception cref="TaskRejectedException">The image is not available.</exception>
+    /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
+    Task PullAsync(string image, string registryAuth, CancellationToken ct) => Task.CompletedTask;
+
     /// <summary>Creates the controller for a task, without starting or waiting for anything.</summary>
     /// <param name="task">The task; the executor must not change it.</param>
     /// <param name="dependencies">The task's own secrets and configs.</param>

@@ -1,4 +1,5 @@
 using Skep.Storage;
+using Skep.V1;
 
 namespace Skep.Agent.Executors;
 
@@ -7,6 +8,18 @@ public interface IVolumeDirectories
 {
     /// <summary>Null if the volume does not exist.</summary>
     Task<VolumeDirectory?> FindAsync(string name, CancellationToken ct);
+
+    /// <summary>What the disk has under a name, which may be nothing.</summary>
+    Task<DiskVolume> InspectAsync(string name, CancellationToken ct);
+
+    /// <summary>What the disk has of all named volumes. One call at a time.</summary>
+    Task<VolumeReport> ListAsync(CancellationToken ct);
+
+    /// <summary>Calls back at the start, and whenever a volume may have changed, until the engine closes the connection.</summary>
+    Task WatchAsync(Action onChange, CancellationToken ct);
+
+    /// <summary>Writes the identity of a volume.</summary>
+    Task MarkAsync(string name, VolumeIdentity identity, CancellationToken ct);
 
     /// <summary>Creates the volume unless it exists.</summary>
     Task<VolumeDirectory> CreateAsync(string name, CancellationToken ct);

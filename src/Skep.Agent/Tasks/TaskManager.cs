@@ -15,13 +15,14 @@ internal sealed class TaskManager : IDisposable
 {
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MaxWaitInterval = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly IController? _controller;
     private readonly TaskEndpoint? _endpoint;
     private readonly Func<TaskManager, TaskStatus, ValueTask> _moved;
-    private readonly Func<SwarmTask, string?> _whyWait;
+    private readonly Func<SwarmTask, CancellationToken, ValueTask<string?>> _whyWait;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Task _running;
@@ -41,13 +42,13 @@ internal sealed class TaskManager : IDisposable
     /// <param name="controller">Runs the task; null if no executor accepts it, which its status then says.</param>
     /// <param name="endpoint">Its part in the node's networking; null for none.</param>
     /// <param name="moved">Called with every new status, before the next step.</param>
-    /// <param name="whyWait">Returns why the task may not start yet, or null.</param>
+    /// <param name="whyWait">Returns why the task may not be prepared or started yet, or null.</param>
     public TaskManager(
         SwarmTask task,
         IController? controller,
         TaskEndpoint? endpoint,
         Func<TaskManager, TaskStatus, ValueTask> moved,
-        Func<SwarmTask, string?> whyWait,
+        Func<SwarmTask, CancellationToken, ValueTask<string?>> whyWait,
         TimeProvider time,
         ILogger logger)
     {
@@ -164,6 +165,11 @@ internal sealed class TaskManager : IDisposable
 
     private static TimeSpan Delay(int failures) => Backoff.After(failures + 1, FirstDelay, MaxDelay);
 
+    // The engine creates a missing volume together with the container.
+    private static bool IsAboutToUseVolumes(SwarmTask task) =>
+        task is { Status.State: TaskState.Preparing, DesiredState: >= TaskState.Ready and < TaskState.Shutdown }
+            or { Status.State: TaskState.Ready, DesiredState: TaskState.Running or TaskState.Complete };
+
     private static bool SameButForStatus(SwarmTask a, SwarmTask b)
     {
         (SwarmTask? x, SwarmTask? y) = (a.Clone(), b.Clone());
@@ -254,11 +260,11 @@ internal sealed class TaskManager : IDisposable
                     continue;
                 }
 
-                if (task is { Status.State: TaskState.Ready, DesiredState: TaskState.Running or TaskState.Complete }
-                    && _whyWait(task) is { } reason)
+                if (IsAboutToUseVolumes(task) && await _whyWait(task, step.Token) is { } reason)
                 {
                     await AcceptAsync(task, new(task.Status) { Err = reason }, StepOutcome.Retry);
-                    await PauseAsync(FirstDelay, null);
+                    failures++;
+                    await PauseAsync(Backoff.After(failures, FirstDelay, MaxWaitInterval), null);
                     continue;
                 }
 

@@ -14,7 +14,7 @@ internal static class VolumeWriters
     /// <param name="others">The node's tasks. One that is being removed has the desired state REMOVE.</param>
     public static string? WhyWait(SwarmTask task, IEnumerable<SwarmTask> others)
     {
-        List<(string Volume, string Target)> written = [.. Written(task)];
+        List<(string Volume, string Target)> written = [.. NamedVolumes.WrittenBy(task)];
         if (written.Count == 0)
         {
             return null;
@@ -22,7 +22,7 @@ internal static class VolumeWriters
         IEnumerable<string> reasons =
             from other in others
             where other is { DesiredState: >= TaskState.Shutdown, Status.State: TaskState.Starting or TaskState.Running }
-            from mount in Written(other)
+            from mount in NamedVolumes.WrittenBy(other)
             where written.Exists(own => own.Volume == mount.Volume && Replaces(task, other, own.Target == mount.Target))
             select $"waiting for task {ObjectNames.Of(other)} to stop, which still uses volume {mount.Volume}";
         return reasons.FirstOrDefault();
@@ -32,11 +32,4 @@ internal static class VolumeWriters
     private static bool Replaces(SwarmTask task, SwarmTask other, bool isSameTarget) =>
         (other.Slot == task.Slot && other.ServiceAnnotations?.Name == task.ServiceAnnotations?.Name)
         || (other.ServiceId != task.ServiceId && other.DesiredState == TaskState.Remove && isSameTarget);
-
-    private static IEnumerable<(string Volume, string Target)> Written(SwarmTask task) =>
-        from mount in task.Spec?.Container?.Mounts ?? []
-        where NamedVolumes.IsLocal(mount) && !mount.Readonly
-        let volume = NamedVolumes.NameInSlot(mount, task, task.Slot)
-        where volume is not null
-        select (volume, mount.Target);
 }

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Agent.Displays;
 using Skep.Agent.Endpoints;
 using Skep.Agent.Executors;
+using Skep.Agent.Volumes;
 using Skep.Specs.Templates;
 
 namespace Skep.Agent.Tasks;
@@ -48,6 +49,9 @@ internal sealed class Worker : IAsyncDisposable
 
     /// <summary>Called for every new task.</summary>
     public event Action<TaskManager>? Added;
+
+    /// <summary>Checks the volumes of tasks with the leader; null to start them unchecked.</summary>
+    public VolumeReports? Volumes { get; init; }
 
     /// <summary>The displays of this node's tasks.</summary>
     public TaskDisplays Displays { get; }
@@ -201,7 +205,7 @@ internal sealed class Worker : IAsyncDisposable
         TaskManager manager;
         lock (_takingOn)
         {
-            _managers[task.Id] = manager = new(task, controller, hasEnded ? null : endpoint, OnMovedAsync, WhyWait, _time, _logger);
+            _managers[task.Id] = manager = new(task, controller, hasEnded ? null : endpoint, OnMovedAsync, WhyWaitAsync, _time, _logger);
         }
         Added?.Invoke(manager);
     }
@@ -276,8 +280,17 @@ internal sealed class Worker : IAsyncDisposable
         });
     }
 
-    private string? WhyWait(SwarmTask task) =>
-        VolumeWriters.WhyWait(task, _managers.Select(static m => m.Value.Current).Concat(_removing.Select(static r => r.Value)));
+    private async ValueTask<string?> WhyWaitAsync(SwarmTask task, CancellationToken ct)
+    {
+        bool isStarting = task.Status.State == TaskState.Ready;
+        IEnumerable<SwarmTask> others = _managers.Select(static m => m.Value.Current).Concat(_removing.Select(static r => r.Value));
+        if (isStarting && VolumeWriters.WhyWait(task, others) is { } reason)
+        {
+            return reason;
+        }
+
+        return Volumes is null ? null : await Volumes.WhyWaitAsync(task, isStarting, ct);
+    }
 
     private static bool IsInterim(TaskStatus status, SwarmTask task) =>
         status.State < TaskState.Running && status.State < task.DesiredState;

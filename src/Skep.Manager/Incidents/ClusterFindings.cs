@@ -3,13 +3,14 @@ using Skep.Api;
 using Skep.Manager.Health;
 using Skep.Manager.Orchestration;
 using Skep.Manager.VolumeOperations;
+using Skep.Scheduling;
 using Skep.Store;
 using Skep.V1;
 using NodeCondition = Docker.Swarmkit.V1.NodeStatus.Types.State;
 
 namespace Skep.Manager.Incidents;
 
-/// <summary>The problems of nodes, disks, streams, certificates and backups that deserve an alert.</summary>
+/// <summary>The problems of nodes, disks, volumes, streams, certificates and backups that deserve an alert.</summary>
 internal static class ClusterFindings
 {
     /// <summary>The subject ID for many nodes that are unresponsive together.</summary>
@@ -21,6 +22,9 @@ internal static class ClusterFindings
     private static readonly TimeSpan NodeDelay = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ManagerDelay = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan StreamsDelay = TimeSpan.FromMinutes(1);
+
+    // Longer than the time between a volume's deletion and that of its record.
+    private static readonly TimeSpan VolumeDelay = TimeSpan.FromSeconds(5);
 
     // The first order of a new host often fails until its DNS record has spread.
     private static readonly TimeSpan CertificateDelay = TimeSpan.FromMinutes(5);
@@ -53,6 +57,11 @@ internal static class ClusterFindings
             disk.Hostname, "A disk is nearly full", disk.Text, $"nodes/{disk.NodeId}")))
         .Concat(nodes.Where(static n => n.Status?.State != NodeCondition.Ready)
             .Select(static n => new Finding(Finding.Disk, n.Id, null, static () => new())));
+
+    public static IEnumerable<Finding> OfVolumes(IEnumerable<(string Volume, VolumeWait Fault)> faults) =>
+        from found in faults
+        select new Finding(Finding.Volume, found.Volume, VolumeDelay, () => Finding.Text(
+            found.Volume, $"No task starts, and backups pause, because {found.Fault.Summary}", found.Fault.Advice, "volumes"));
 
     public static IEnumerable<Finding> OfStreams(StreamsFacts streams, IEnumerable<Node> nodes)
     {

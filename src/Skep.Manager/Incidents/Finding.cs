@@ -13,6 +13,7 @@ internal sealed record Finding(string Kind, string SubjectId, TimeSpan? Delay, F
     public const string Streams = "streams";
     public const string Certificate = "certificate";
     public const string Backup = "backup";
+    public const string Volume = "volume";
     public const string Disk = "disk";
 
     public static Incident Text(string subject, string summary, string fix, string page) =>

@@ -10,9 +10,11 @@ internal static class RestoredVolumes
     /// <param name="isClone">Whether the original cluster may still use the repositories.</param>
     public static void Reset(StoreSnapshot store, bool isClone)
     {
+        HashSet<string> nodes = [.. store.Nodes.Select(static node => node.Id)];
         List<Resource> kept =
         [
             .. store.Resources.Where(static r => StoredVolumes.Operations.KeyOf(r) is null)
+                .Where(r => StoredVolumes.Inventories.KeyOf(r) is not { } nodeId || nodes.Contains(nodeId))
                 .Where(r => !(isClone && StoredVolumes.Schedules.KeyOf(r) is not null)),
         ];
         foreach (Resource resource in kept)
@@ -21,9 +23,14 @@ internal static class RestoredVolumes
             {
                 resource.Payload.Value = StoredVolumes.Suspended(schedule, "the cluster was restored").ToByteString();
             }
-            else if (StoredVolumes.Kind.Read(resource) is (_, { Hold.OperationId.Length: > 0 } volume))
+            else if (StoredVolumes.Kind.Read(resource) is (_, StoredVolume volume))
             {
-                resource.Payload.Value = Unlocked(volume).ToByteString();
+                // The volume may have moved since the backup.
+                foreach (StoredVolumeCopy copy in volume.Copies.Where(static copy => !copy.Released))
+                {
+                    copy.IsRestored = true;
+                }
+                resource.Payload.Value = (volume.Hold?.OperationId.Length > 0 ? Unlocked(volume) : volume).ToByteString();
             }
         }
         store.Resources.Clear();

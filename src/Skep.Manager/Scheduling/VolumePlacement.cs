@@ -61,7 +61,7 @@ internal sealed class VolumePlacement
 
     // The first slot of a service that was scaled up stays with the data that it had alone, because scaling down keeps that slot.
     private VolumeTies FirstDataOf(SwarmTask task) => task.Slot == 1 && _services.TryGetValue(task.ServiceId, out Service? service)
-        ? VolumeTies.Of(LocalVolumes.SharedByReplicas(service, task), NameOf(task), RecordOf) with { Released = [] }
+        ? VolumeTies.Of(LocalVolumes.SharedByReplicas(service, task), NameOf(task), RecordOf) with { Released = [], Undecided = null }
         : VolumeTies.None;
 
     // The first task of a volume chooses the node for all services that share it.

@@ -11,8 +11,8 @@ namespace Skep.Manager.Stacks;
 
 /// <summary>Carries out the running deployments. All their state is in the store, so any leader can continue them.</summary>
 /// <param name="gate">Held by whoever changes a stack, so that no step is applied between a call's plan and its commit.</param>
-internal sealed class Deployer(ClusterStore store, ClusterDigest digest, SemaphoreSlim gate, TimeProvider time, ILogger logger)
-    : StoreWorker
+internal sealed class Deployer(
+    ClusterStore store, ClusterDigest digest, SuccessorImages images, SemaphoreSlim gate, TimeProvider time, ILogger logger) : StoreWorker
 {
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(100);
 
@@ -29,6 +29,7 @@ internal sealed class Deployer(ClusterStore store, ClusterDigest digest, Semapho
     public override void Load(IStoreLists view)
     {
         _running.Clear();
+        images.KeepOnly(_running);
         _running.UnionWith(StoredDeployments.Kind.All(view).Where(static d => IsRunning(d.Value)).Select(static d => d.Value.Stack));
         _lastRun = DateTimeOffset.MinValue;
     }
@@ -71,6 +72,7 @@ internal sealed class Deployer(ClusterStore store, ClusterDigest digest, Semapho
                 gate.Release();
             }
         }
+        images.KeepOnly(_running);
         _lastRun = time.GetUtcNow();
     }
 
@@ -85,7 +87,8 @@ internal sealed class Deployer(ClusterStore store, ClusterDigest digest, Semapho
         }
         _watchedServices.UnionWith(before.Steps.Where(static s => s.State == State.Applied).Select(static s => s.ServiceId));
         WhySnapshot cluster = digest.Snapshot();
-        List<StepChange> changes = NextSteps.Of(before, step => StepProgress.Of(step, cluster), cluster.Now);
+        List<StepChange> changes = NextSteps.Of(
+            before, step => StepProgress.Of(step, cluster), takeover => images.ProgressOf(before, takeover, ct), cluster.Now);
         if (changes.Count == 0)
         {
             return;

@@ -19,16 +19,16 @@ internal static class DeploymentText
             .ToDictionary(static s => s.Index, s => progress(s.Item));
         DeploymentStep[] steps =
         [
-            .. stored.Steps.Select((step, index) => new DeploymentStep
+            .. ShownSteps(stored).Select(shown => new DeploymentStep
             {
-                Service = step.Service,
-                Action = step.Action,
-                State = step.State,
-                Message = step.State switch
+                Service = shown.Step.Service,
+                Action = shown.Step.Takeover is null ? shown.Step.Action : PlannedObject.Types.Action.Remove,
+                State = shown.Step.State,
+                Message = shown.Step.State switch
                 {
-                    StepState.Applied => applied[index].Failure ?? applied[index].Text,
-                    StepState.Waiting => WaitOf(step, stored, applied),
-                    _ => step.Message,
+                    StepState.Applied => applied[shown.Index].Failure ?? applied[shown.Index].Text,
+                    StepState.Waiting => WaitOf(shown.Step, stored, applied),
+                    _ => shown.Step.Message,
                 },
             }),
         ];
@@ -79,6 +79,11 @@ internal static class DeploymentText
         return bytes > MaxMessageBytes ? kept + "…" : kept;
     }
 
+    // Clients expect one step per service. One that is stopped for a takeover shows that step until it is done, and then its removal.
+    private static IEnumerable<(int Index, StoredStep Step)> ShownSteps(StoredDeployment stored) => stored.Steps.Index()
+        .Where(static s => s.Item is not { Takeover: not null, State: StepState.Done })
+        .DistinctBy(static s => s.Item.Service);
+
     private static bool IsStuck(StoredDeployment stored) => stored.Steps.Any(static s => s.IsStuck);
 
     private static string MessageOf(StoredDeployment stored)
@@ -89,9 +94,10 @@ internal static class DeploymentText
             string more = troubled.Count > 1 ? $" (and {UserText.Count(troubled.Count - 1, "more service")})" : "";
             return $"{first.Service}: {first.Message}{more}";
         }
+        List<StoredStep> steps = [.. ShownSteps(stored).Select(static shown => shown.Step)];
         return stored.State == Deployment.Types.State.Succeeded
             ? ""
-            : $"{stored.Steps.Count(static s => s.State == StepState.Done)} of {UserText.Count(stored.Steps.Count, "service")} done";
+            : $"{steps.Count(static s => s.State == StepState.Done)} of {UserText.Count(steps.Count, "service")} done";
 
         static bool IsFailed(StoredStep step) => step.State == StepState.Failed;
     }
@@ -104,8 +110,14 @@ internal static class DeploymentText
         }
         StoredDependency? unmet = step.DependsOn.FirstOrDefault(d => stored.Steps[(int)d.Step].State == StepState.Waiting
             || (applied.TryGetValue((int)d.Step, out StepProgress? progress) && !progress.Meets(d.Condition)));
-        return unmet is null ? "" : $"waits for {stored.Steps[(int)unmet.Step].Service} to " + unmet.Condition switch
+        if (unmet is null)
         {
+            return step.Takeover is { } takeover ? $"waits for the image of {stored.Steps[(int)takeover.SuccessorStep].Service}" : "";
+        }
+        StoredStep awaited = stored.Steps[(int)unmet.Step];
+        return $"waits for {awaited.Service} to " + unmet.Condition switch
+        {
+            _ when awaited.Takeover is not null => "stop",
             StackDependency.Types.Condition.Healthy => "be healthy",
             StackDependency.Types.Condition.Completed => "complete",
             _ => "start",

@@ -16,7 +16,12 @@ internal static class NextSteps
 
     /// <summary>The changes that are due, in the order of the steps. None depends on a later one, or on a write succeeding.</summary>
     /// <param name="progressOf">The progress of the service of a step that is applied or changes nothing.</param>
-    public static List<StepChange> Of(StoredDeployment deployment, Func<StoredStep, StepProgress> progressOf, DateTimeOffset now)
+    /// <param name="imageOf">The progress of the pull that a takeover waits for.</param>
+    public static List<StepChange> Of(
+        StoredDeployment deployment,
+        Func<StoredStep, StepProgress> progressOf,
+        Func<StoredTakeover, StepProgress> imageOf,
+        DateTimeOffset now)
     {
         State[] states = [.. deployment.Steps.Select(static s => s.State)];
         var progress = new StepProgress?[states.Length];
@@ -64,6 +69,10 @@ internal static class NextSteps
                 d => states[d.Step] is not (State.Waiting or State.Applied) || progress[d.Step]?.Meets(d.Condition) == true))
             {
                 return null;
+            }
+            if (step.Takeover is { } takeover && imageOf(takeover) is { IsReady: false } image)
+            {
+                return image.Failure is { } failure ? new(index, State.Failed, failure) : null;
             }
             return (step.Action == Action.None ? Watch(index, step) : null) ?? new(index, State.Applied);
         }

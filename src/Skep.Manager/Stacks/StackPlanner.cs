@@ -242,8 +242,8 @@ internal sealed class StackPlanner
         HashSet<int> renewed = graph.Spread(
             Enumerable.Range(0, services.Count).Where(i => changes[i].HasNewTasks || owed.Contains(services[i].Stored?.Id ?? "-")),
             i => !changes[i].IsRunningJob && !SkepLabels.Requested(services[i].Spec).IsScheduled);
-        var steps = graph.Order.Index().ToDictionary(static s => s.Item, static s => s.Index);
-        List<ServiceSpec> valid = [];
+        var takeovers = new TakeoverSteps(new(_stack.UndeclaredServices, _cluster), services, graph, _request.Prune);
+        List<ResolvedService> valid = [];
         foreach (int index in graph.Order)
         {
             (ResolvedService service, ServiceChange change) = (services[index], changes[index]);
@@ -259,27 +259,48 @@ internal sealed class StackPlanner
             _result.Plan.Objects.Add(new PlannedObject { Kind = "service", Action = action, Plan = plan });
             if (plan.Errors.Count == 0)
             {
-                valid.Add(service.Spec);
+                valid.Add(service);
             }
             if (action != Action.None)
             {
-                _result.Specs[steps[index]] = service.Spec;
+                _result.Specs[takeovers.StepOf(index)] = service.Spec;
+            }
+            StoredDependency[] dependencies =
+            [
+                .. graph.DependenciesOf(index).Select(d => new StoredDependency
+                {
+                    Step = (uint)takeovers.StepOf(d.On),
+                    Condition = d.Declared.Condition,
+                    Optional = d.Declared.Optional,
+                    Restart = d.Declared.Restart,
+                }),
+            ];
+            foreach (VolumeTakeover takeover in takeovers.StoppedBefore(index))
+            {
+                PlanStop(takeover, plan, takeovers.StepOf(index), dependencies);
             }
             StoredStep step = AddStep(service.Name, action, service.Stored);
             (step.ReplacesTasks, step.OwesRestart) = (renewed.Contains(index), service.Stored is { } stored && owed.Contains(stored.Id));
-            step.DependsOn.Add(graph.DependenciesOf(index).Select(d => new StoredDependency
-            {
-                Step = (uint)steps[d.On],
-                Condition = d.Declared.Condition,
-                Optional = d.Declared.Optional,
-                Restart = d.Declared.Restart,
-            }));
+            step.DependsOn.Add(dependencies.Concat(takeovers.StopsAwaitedBy(index)));
         }
-        _result.Plan.Volumes.Add(StackVolumes.Plan(_store, valid));
-        _result.Deployment.Labels.Add((valid.FirstOrDefault()?.Annotations.Labels ?? [])
+        StackVolumes.Plan(_store, valid, _result.Plan);
+        _result.Deployment.Labels.Add((valid.FirstOrDefault()?.Spec.Annotations.Labels ?? [])
             .Where(l => l.Key.Length + l.Value.Length <= MaxLabelChars
-                && valid.TrueForAll(s => s.Annotations.Labels.GetValueOrDefault(l.Key) == l.Value))
+                && valid.TrueForAll(s => s.Spec.Annotations.Labels.GetValueOrDefault(l.Key) == l.Value))
             .Take(MaxLabels).ToDictionary());
+    }
+
+    // The predecessor runs until nothing else keeps its successor from starting.
+    private void PlanStop(VolumeTakeover takeover, SpecPlan successor, int successorStep, StoredDependency[] dependencies)
+    {
+        _result.Specs[_result.Deployment.Steps.Count] = VolumeTakeovers.Stopped(takeover.Predecessor, successor.Name);
+        StoredStep step = AddStep(takeover.PredecessorName, Action.Update, takeover.Predecessor);
+        step.Takeover = new() { Volume = takeover.Volume, SuccessorStep = (uint)successorStep };
+        step.DependsOn.Add(dependencies.Select(static dependency => new StoredDependency(dependency) { Restart = false }));
+        successor.Warnings.Add(new SpecProblem
+        {
+            Message = $"it takes over volume {takeover.Volume} from {takeover.PredecessorName}, which is stopped before it starts",
+        });
     }
 
     // What happens to a service regardless of the others.

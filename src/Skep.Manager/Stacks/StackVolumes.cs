@@ -1,7 +1,12 @@
 using Docker.Swarmkit.V1;
+using Grpc.Core;
+using Skep.Api;
+using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
+using Skep.Specs.Stacks;
+using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
 
@@ -10,8 +15,6 @@ namespace Skep.Manager.Stacks;
 /// <summary>The named volumes of a stack's services.</summary>
 internal static class StackVolumes
 {
-    // A name with the slot's number in it stands for one volume per replica.
-    private const int MaxSlots = 100;
     private const int MaxVolumes = 2_000;
 
     /// <summary>The names of the volumes that have the stack's label, as the services mount them.</summary>
@@ -25,40 +28,78 @@ internal static class StackVolumes
         (StoredVolumes.Find(view, volume)?.Copies ?? []).SelectMany(static copy => copy.Services)
             .Except(services.Select(static s => s.Spec.Annotations.Name), StringComparer.OrdinalIgnoreCase).FirstOrDefault();
 
-    /// <summary>Where the volumes of these specs are.</summary>
-    public static List<PlannedVolume> Plan(ClusterStore store, IEnumerable<ServiceSpec> specs) =>
-    [
-        .. specs.SelectMany(UsesOf).GroupBy(static use => use.Volume).Take(MaxVolumes).OrderBy(static g => g.Key, StringComparer.Ordinal)
-            .Select(uses => new PlannedVolume
+    /// <summary>Adds to a plan where the volumes of these services are, and what keeps it from finding their data.</summary>
+    public static void Plan(ClusterStore store, IEnumerable<ResolvedService> services, StackPlan plan)
+    {
+        var found = new Lazy<FoundVolumes>(() => new(store.CaptureLists()));
+        foreach (IGrouping<string, Use> uses in services.SelectMany(UsesOf).GroupBy(static use => use.Volume).Take(MaxVolumes)
+            .OrderBy(static uses => uses.Key, StringComparer.Ordinal))
+        {
+            StoredVolume? record = store.Read(view => StoredVolumes.Find(view, uses.Key));
+            var volume = new PlannedVolume
             {
                 Name = uses.Key,
-                Services = { uses.Select(static use => use.Service).Distinct().Order(StringComparer.Ordinal) },
-                Nodes = { store.Read(view => NodesOf(view, uses.Key)) },
+                Services = { uses.Select(static use => use.Service.Name).Distinct().Order(StringComparer.Ordinal) },
+                Nodes = { NodesOf(record) },
                 Pinned = uses.Any(static use => use.IsPinned),
-            }),
-    ];
+            };
+            plan.Volumes.Add(volume);
 
-    private static IEnumerable<Mount> MountsOf(ServiceSpec spec) =>
-        (spec.Task?.Container?.Mounts ?? []).Where(static m => m is { Type: Mount.Types.Type.Volume, Source.Length: > 0 });
+            // A service that is scaled down to one replica keeps the data of its remaining task.
+            bool isInUse = uses.Any(use => MountsOf(use.Service.Stored?.Spec).Any(mount => mount.Source == use.Volume)
+                && use.Service.Stored!.Spec.Replicated is not { Replicas: 0 });
+            if (record is null && volume.Pinned && !isInUse
+                && PlanAdoption(volume, found.Value, uses.Any(use => FoundVolumes.IsExternal(use.Service.Spec, use.Volume))) is { } error
+                && plan.Errors.Count < PlanLimits.MaxProblems)
+            {
+                plan.Errors.Add(new SpecProblem { Field = "volumes", Message = error, Code = (uint)StatusCode.FailedPrecondition });
+            }
+        }
+    }
 
-    private static IEnumerable<(string Volume, string Service, bool IsPinned)> UsesOf(ServiceSpec spec)
+    // Returns why the volume's data cannot be used, or null.
+    private static string? PlanAdoption(PlannedVolume volume, FoundVolumes found, bool isExternal)
     {
+        List<FoundCopy> copies = found.CandidatesFor(volume.Name, isExternal);
+        if (copies.Count > 1)
+        {
+            return $"volume {volume.Name} has different data on the nodes {FoundVolumes.NamesOf(copies)}: choose one with swarmctl "
+                + $"volume release {volume.Name} --to NODE";
+        }
+        if (copies is not [var copy])
+        {
+            return isExternal && found.IsComplete && !found.Has(volume.Name)
+                ? $"the external volume {volume.Name} exists on no node: check its name, or create it with docker volume create"
+                : null;
+        }
+        volume.Nodes.Add(copy.NodeName);
+        volume.Adopted = true;
+        return copy.Disk.ForeignWriter.Length > 0
+            ? $"container {UserText.Quote(copy.Disk.ForeignWriter)} on node {copy.NodeName} is writing to volume {volume.Name}, and two "
+                + "writers can corrupt it: stop it first, for example with docker compose down"
+            : null;
+    }
+
+    private static IEnumerable<Mount> MountsOf(ServiceSpec? spec) =>
+        (spec?.Task?.Container?.Mounts ?? []).Where(static m => m is { Type: Mount.Types.Type.Volume, Source.Length: > 0 });
+
+    private static IEnumerable<Use> UsesOf(ResolvedService declared)
+    {
+        ServiceSpec spec = declared.Spec;
         var service = new Service { Spec = spec, SpecVersion = SkepLabels.SpecVersionOf(spec, null, 0, SkepLabels.Level) };
-        bool hasTemplates = MountsOf(spec).Any(static m => m.Source.Contains("{{", StringComparison.Ordinal));
-        for (ulong slot = 1; slot <= Math.Clamp(hasTemplates ? spec.Replicated?.Replicas ?? 1 : 1, 1, MaxSlots); slot++)
+        foreach (ulong slot in NamedVolumes.SlotsWithOwnVolumes(spec))
         {
             SwarmTask task = LocalVolumes.NextTask(service, slot);
             HashSet<string> pinned = [.. LocalVolumes.TiedTo(service, task)];
             foreach (string name in MountsOf(spec).Select(m => NamedVolumes.NameInSlot(m, task, slot) ?? m.Source))
             {
-                yield return (name, spec.Annotations.Name, pinned.Contains(name));
+                yield return new(name, declared, pinned.Contains(name));
             }
         }
     }
 
-    private static List<string> NodesOf(IStoreView view, string volume) =>
-    [
-        .. (StoredVolumes.Find(view, volume)?.Copies ?? []).Where(static copy => !copy.Released).Select(static copy => copy.NodeName)
-            .Order(StringComparer.Ordinal),
-    ];
+    private static IEnumerable<string> NodesOf(StoredVolume? record) =>
+        (record?.Copies ?? []).Where(static copy => !copy.Released).Select(static copy => copy.NodeName).Order(StringComparer.Ordinal);
+
+    private sealed record Use(string Volume, ResolvedService Service, bool IsPinned);
 }

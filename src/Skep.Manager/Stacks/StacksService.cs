@@ -30,6 +30,9 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     private readonly SemaphoreSlim _turn = new(1, 1);
     private int _plans;
 
+    /// <summary>Has a node pull an image. It does nothing if there are no agents.</summary>
+    internal PullImage PullImage { get; init; } = static (_, _, _, _) => Task.FromResult<string?>(null);
+
     /// <summary>The state of each stack's latest deployment, for metrics.</summary>
     public IReadOnlyList<StackBrief> DeploymentStates() => StoredDeployments.States(store);
 
@@ -122,7 +125,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
 
     internal static RpcException NotFound(string stack) => Refusal.NotFound($"stack {UserText.Short(stack)} not found");
 
-    internal Deployer NewDeployer() => new(store, why.Digest, _gate, time, logger);
+    internal Deployer NewDeployer() => new(store, why.Digest, new(store, PullImage), _gate, time, logger);
 
     internal StackSweeper NewSweeper() => new(store, _gate, time, logger);
 

@@ -58,6 +58,11 @@ internal sealed record StepProgress(string Text)
             return Failed(service is not null && step.AppliedAt is not null ? RollbackOf(service, step, cluster) ?? change : change);
         }
 
+        if (step.Takeover is { } takeover)
+        {
+            return OfStop(service!, takeover, cluster);
+        }
+
         // Earlier crashes of an unchanged service are no failure of this deployment.
         return Of(service!, step.AppliedAt?.ToDateTimeOffset() ?? cluster.Now, cluster);
     }
@@ -113,6 +118,12 @@ internal sealed record StepProgress(string Text)
 
     /// <summary>Whether a dependent service may be deployed.</summary>
     public bool Meets(Condition condition) => Failure is null && (condition == Condition.Started ? HasStarted : IsHealthy);
+
+    // A task on a node that is down may still be writing, so it counts.
+    private static StepProgress OfStop(Service service, StoredTakeover takeover, WhySnapshot cluster) =>
+        cluster.TasksOf(service.Id).FirstOrDefault(static task => !task.HasEnded()) is { } writer
+            ? new($"stopping, because it writes to volume {takeover.Volume}") { IsBlocked = cluster.IsLost(writer) }
+            : new("stopped") { HasStarted = true, IsHealthy = true, IsReady = true };
 
     private static StepProgress Failed(string why) => new(why) { Failure = why };
 

@@ -127,6 +127,12 @@ internal static class StepWriter
             (service.PreviousSpec, service.PreviousSpecVersion) = (stored.PreviousSpec, stored.PreviousSpecVersion);
         }
         (step.ServiceId, step.SpecVersion) = (service.Id, StackObjects.SpecVersionOf(service));
+
+        // A service that is stopped for a takeover has a second step, which removes it.
+        if (step.Takeover is not null)
+        {
+            deployment.Steps.FirstOrDefault(s => s.Action == Action.Remove && s.ServiceId == service.Id)?.SpecVersion = step.SpecVersion;
+        }
         return null;
     }
 }

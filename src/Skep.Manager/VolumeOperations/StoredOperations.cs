@@ -83,15 +83,25 @@ internal static class StoredOperations
         Change(tx, operation, volume =>
         {
             volume.Hold?.Stage = Stage.Locked;
-            if (operation.MakesCopy() && volume.CopyOn(operation.TargetNodeId) is { } target)
+
+            // A backup has no target, and a command restores into the data that is there.
+            if (volume.CopyOn(operation.TargetNodeId) is not { } target || stored.Restore?.Command.Length > 0)
             {
-                (target.Released, target.Incomplete, target.Since) = (false, false, now);
-                if (volume.CopyOn(operation.NodeId) is { } source)
-                {
-                    target.Services.Add(source.Services);
-                    source.Services.Clear();
-                    (source.Released, source.Since) = (true, now);
-                }
+                return;
+            }
+            StoredVolumeCopy? source = volume.CopyOn(operation.NodeId);
+            volume.Renew(target, source?.Identity?.Id ?? operation.Id, now);
+            if (!operation.MakesCopy())
+            {
+                return;
+            }
+            (target.Released, target.Incomplete, target.Since) = (false, false, now);
+            if (source is not null)
+            {
+                target.Services.Add(source.Services);
+                source.Services.Clear();
+                (source.Released, source.Since) = (true, now);
+                source.Identity ??= new() { Id = target.Identity.Id };
             }
         });
     }

@@ -85,6 +85,13 @@ internal sealed class VolumeOperator(ClusterStore store, OpenVolumeSession open,
     private async Task TriggerAsync(CancellationToken ct)
     {
         DateTimeOffset now = Time.GetUtcNow();
+        if (store.Read(view => BackupSchedules.CorrectedForClock(view, now)).Count > 0)
+        {
+            await store.UpdateAsync(
+                tx => BackupSchedules.CorrectedForClock(tx, now).Take(ClusterStore.MaxChanges).ToList()
+                    .ForEach(stored => BackupSchedules.Put(tx, stored)),
+                ct);
+        }
         HashSet<string> overdue =
             [.. store.Read(BackupSchedules.All).Where(s => s.OverdueAt.ToDateTimeOffset() <= now).Select(static s => s.Volume)];
         foreach (string volume in overdue.Except(_overdue))

@@ -5,7 +5,7 @@ using State = Skep.V1.VolumeOperation.Types.State;
 
 namespace Skep.Manager.VolumeOperations;
 
-/// <summary>What <c>cluster status</c> shows of moves, backups and restores. Pure.</summary>
+/// <summary>What <c>cluster status</c> shows of the data of volumes, and of moves, backups and restores. Pure.</summary>
 internal static class VolumeProblems
 {
     private const int MaxShown = 20;
@@ -19,6 +19,7 @@ internal static class VolumeProblems
         HashSet<(string, string)> named = [.. schedules.Select(static s => (s.Volume, s.Error))];
         List<string> problems =
         [
+            .. VolumeFaults.All(view).Select(static found => $"{found.Fault.Summary}. {found.Fault.Advice}"),
             .. StoredVolumes.Kind.All(view).Select(static record => Of(record.Value)).OfType<string>(),
             .. schedules.Select(schedule => Of(schedule, now)).OfType<string>(),
             .. from ended in StoredOperations.Ended.All(view)

@@ -1,14 +1,20 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Connections;
+using Skep.V1;
 
 namespace Skep.Manager.Volumes;
 
-/// <summary>Deletes volumes through agents.</summary>
+/// <summary>Inspects and deletes volumes through agents, and has them pull the images of a volume's next tasks.</summary>
 internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
 {
     // Longer than the agent waits for its engine.
     private static readonly TimeSpan DeleteTimeout = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan InspectTimeout = TimeSpan.FromSeconds(20);
+
+    // After an election, agents need a moment to find the leader.
+    private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ReconnectInterval = TimeSpan.FromSeconds(1);
 
     private readonly NodeRequests _nodes = new(broker, time);
 
@@ -24,4 +30,38 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
             ({ Error: "" }, _) => null,
             ({ } end, _) => UserText.Quote(end.Error),
         };
+
+    /// <summary>What a node has under a volume's name.</summary>
+    /// <exception cref="Grpc.Core.RpcException">The node or its engine does not respond.</exception>
+    public async Task<DiskVolume?> InspectAsync(Node node, string volume, CancellationToken ct)
+    {
+        (ConnectionEnd? end, string failure) = await SendPatientlyAsync(node, new() { InspectVolume = volume }, InspectTimeout, ct);
+        return end?.Volume ?? throw Refusal.Precondition(
+            $"cannot check volume {UserText.Short(volume)} on node {NodeNames.Of(node)}: "
+            + $"{(end is null ? failure : UserText.Quote(end.Error))}; try again");
+    }
+
+    /// <returns>Why the node does not have the image; null if it does.</returns>
+    public async Task<string?> PullAsync(Node node, PullImageRequest request, TimeSpan timeout, CancellationToken ct) =>
+        await SendPatientlyAsync(node, new() { PullImage = request }, timeout, ct) switch
+        {
+            (null, var failure) => $"node {NodeNames.Of(node)}: {failure}",
+            ({ Error: "" }, _) => null,
+            ({ } end, _) => end.Error,
+        };
+
+    private async Task<(ConnectionEnd? End, string Failure)> SendPatientlyAsync(
+        Node node, ConnectionRequest request, TimeSpan timeout, CancellationToken ct)
+    {
+        long started = time.GetTimestamp();
+        while (true)
+        {
+            (ConnectionEnd? end, string failure) = await _nodes.SendAsync(node, request.Clone(), timeout, ct);
+            if (end is not null || time.GetElapsedTime(started) >= ReconnectTime)
+            {
+                return (end, failure);
+            }
+            await Task.Delay(ReconnectInterval, time, ct);
+        }
+    }
 }

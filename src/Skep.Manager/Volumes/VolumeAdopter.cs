@@ -10,14 +10,18 @@ using Skep.V1;
 namespace Skep.Manager.Volumes;
 
 /// <summary>
-/// Applies <see cref="VolumeAdoption"/> to the services that have changed. The scheduler runs it before each round, so a task is never
-/// placed while its volume's record is missing or outdated.
+/// Applies <see cref="VolumeAdoption"/> to the services that have changed, and <see cref="FoundVolumes"/> to the volumes that still have
+/// no record. The scheduler runs it before each round, so a task is never placed while its volume's record is missing or outdated.
 /// </summary>
 internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
 {
     private readonly HashSet<string> _services = new(StringComparer.Ordinal);
     private readonly HashSet<(string ServiceId, ulong Slot)> _slots = [];
     private readonly HashSet<string> _returnedNodes = new(StringComparer.Ordinal);
+
+    // The services that had a task without a node, and a volume without a record. A node's next report may have their data.
+    private readonly HashSet<string> _unrecorded = new(StringComparer.Ordinal);
+    private FoundVolumes? _found;
 
     /// <summary>Starts from everything that the store holds.</summary>
     public void Load(IStoreLists view) =>
@@ -31,6 +35,7 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
         Service service when LocalVolumes.MountsAny(service.Spec?.Task) => _services.Add(service.Id),
         Node node when change.Old is Node old && TaskFacts.IsUnreachable(old) && !TaskFacts.IsUnreachable(node) =>
             _returnedNodes.Add(node.Id),
+        Resource resource when StoredVolumes.Inventories.KeyOf(resource) is not null => NoteInventory(),
         _ => false,
     };
 
@@ -58,7 +63,7 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
             {
                 // A command may have changed the record, and so may the finding for another service.
                 StoredVolume before = RecordOf(tx, finding.Volume);
-                if (new VolumeAdoption(finding.Service, finding.Tasks, tx.Get<Node>).Review(before, now) is var after && after != before)
+                if (Review(tx, finding, before, now) is var after && after != before)
                 {
                     StoredVolumes.Put(tx, after);
                     written.Add((finding, before, after));
@@ -70,6 +75,27 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
     }
 
     private static StoredVolume RecordOf(IStoreView view, string name) => StoredVolumes.Find(view, name) ?? new() { Name = name };
+
+    private bool NoteInventory()
+    {
+        _found = null;
+        bool matters = _unrecorded.Count > 0;
+        _services.UnionWith(_unrecorded);
+        _unrecorded.Clear();
+        return matters;
+    }
+
+    private StoredVolume Review(IStoreView view, Finding finding, StoredVolume record, Timestamp now)
+    {
+        StoredVolume reviewed = new VolumeAdoption(finding.Service, finding.Tasks, view.Get<Node>).Review(record, now);
+        if (record.Copies.Count + reviewed.Copies.Count > 0 || !finding.Tasks.Exists(static t => t.IsWanted() && t.NodeId.Length == 0))
+        {
+            return reviewed;
+        }
+        _unrecorded.Add(finding.Service.Id);
+        _found ??= new(view);
+        return _found.Adopt(finding.Volume, finding.Service.Spec, now) ?? reviewed;
+    }
 
     // Where a service has several tasks, a volume ties the tasks of one slot, so a change of a task concerns only its slot.
     private IEnumerable<Finding> Find(string serviceId, ulong? slot, Timestamp now)
@@ -88,7 +114,7 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
             .SelectMany(t => LocalVolumes.TiedTo(service!, t), static (task, volume) => (Task: task, Volume: volume))
             .GroupBy(static tie => tie.Volume, static tie => tie.Task, (volume, tasks) => new Finding(service!, volume, [.. tasks]))
             .Where(finding => store.Read(view => RecordOf(view, finding.Volume) is var record
-                && new VolumeAdoption(finding.Service, finding.Tasks, view.Get<Node>).Review(record, now) != record));
+                && Review(view, finding, record, now) != record));
     }
 
     private void Log(string service, StoredVolume before, StoredVolume after)

@@ -33,11 +33,12 @@ internal sealed class VolumeAdoption(Service service, IReadOnlyCollection<SwarmT
             return volume;
         }
         Node? node = nodeOf(user.NodeId);
-        bool isReleased = volume.CopyOn(user.NodeId)?.Released == true;
+        StoredVolumeCopy? used = volume.CopyOn(user.NodeId);
+        bool isReleased = used?.Released == true;
         bool adopts = Runs(user)
             ? !isReleased || !(HasSuccessor(user, tasks) || IsUnavailable(node))
             : !isReleased && (own is null || (own.NodeId != user.NodeId && own.Since.ToDateTimeOffset() < user.CreatedAt()));
-        return adopts ? volume.Tie(name, node ?? new() { Id = user.NodeId }, now) : volume;
+        return adopts && used?.IsDisplaced != true ? volume.Tie(name, node ?? new() { Id = user.NodeId }, now) : volume;
     }
 
     /// <summary>Whether a task has a node, should run, and has not ended.</summary>

@@ -3,14 +3,17 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
+using Skep.Identity.Authorization;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
+using static Skep.Manager.Volumes.VolumeLookup;
 
 namespace Skep.Manager.Volumes;
 
-/// <summary>Lists, releases and removes local volumes.</summary>
+/// <summary>Lists, releases and removes local volumes, and receives the nodes' reports about them.</summary>
 /// <param name="deleteOnNode">Deletes a volume on a node. Returns the error, or null.</param>
 public sealed partial class VolumesService(
     ClusterStore store,
@@ -19,12 +22,17 @@ public sealed partial class VolumesService(
     ILogger<VolumesService> logger) : V1.Volumes.VolumesBase
 {
     private const int PageSize = 5_000;
-    private const int MaxNamesShown = 5;
+
+    private readonly VolumeChecker _checker = new(store, time, logger);
+
+    /// <summary>Asks a node what it has under a volume's name. Returns null if there are no agents to ask.</summary>
+    internal Func<Node, string, CancellationToken, Task<DiskVolume?>> InspectOnNode { get; init; } =
+        static (_, _, _) => Task.FromResult<DiskVolume?>(null);
 
     public override Task<ListLocalVolumesResponse> List(ListLocalVolumesRequest request, ServerCallContext context)
     {
         IStoreLists all = store.CaptureLists();
-        var uses = new VolumeUses(all);
+        (VolumeUses uses, FoundVolumes found) = (new(all), new(all));
         List<StoredVolume> page =
         [
             .. StoredVolumes.Kind.All(all).Select(static stored => stored.Value)
@@ -33,45 +41,33 @@ public sealed partial class VolumesService(
         ];
         return Task.FromResult(new ListLocalVolumesResponse
         {
-            Volumes = { page.Select(volume => Show(volume, uses)) },
+            Volumes = { page.Select(volume => Show(volume, uses, found)) },
             Next = page.Count == PageSize ? page[^1].Name : "",
         });
     }
 
     public override Task<LocalVolume> Inspect(InspectLocalVolumeRequest request, ServerCallContext context) =>
-        Task.FromResult(Show(store.Read(view => Find(view, request.Name)), new(store.CaptureLists())));
+        Task.FromResult(Show(store.Read(view => Find(view, request.Name)), store.CaptureLists()));
 
     public override async Task<LocalVolume> Release(ReleaseLocalVolumeRequest request, ServerCallContext context)
     {
-        var now = Timestamp.FromDateTimeOffset(time.GetUtcNow());
+        DiskVolume? found = await InspectAsync(request.To, request.Name);
         StoredVolume volume = null!;
-        StoredVolumeCopy? released = null;
-        await WriteAsync(tx =>
-        {
-            volume = FindUnlocked(tx, request.Name);
-            if (volume.CopyOn(request.To) is { Incomplete: true } partial)
-            {
-                throw Refusal.Precondition(
-                    $"the copy on node {NameOf(tx, partial)} is incomplete; delete it: swarmctl volume rm {volume.Name} --node "
-                    + NameOf(tx, partial));
-            }
-            Node? target = request.To.Length == 0 ? null
-                : tx.Get<Node>(request.To) ?? throw Refusal.NotFound($"node {UserText.Short(request.To)} not found");
-            released = request.Node.Length > 0 ? FindCopy(tx, volume, request.Node) : OnlyCopyInUse(tx, volume);
-            if (released is { Released: false } && released.NodeId != request.To)
-            {
-                CheckNoTaskStays(tx, volume.Name, released);
-                volume = volume.Release(released.NodeId, now);
-            }
-            if (target is not null)
-            {
-                IEnumerable<string> services = released?.Services ?? volume.Copies.SelectMany(static c => c.Services);
-                volume = services.DefaultIfEmpty("").Aggregate(volume, (record, service) => record.Tie(service, target, now));
-            }
-            StoredVolumes.PutAndSuspendIfEmpty(tx, volume = new(volume) { Hold = null }, "the volume was released");
-        });
+        await WriteAsync(tx => volume = VolumeRelease.Write(tx, request, found, time.GetUtcNow().ToTimestamp()));
         LogReleased(logger, volume.Name, request.To.Length > 0 ? $"node {volume.CopyOn(request.To)?.NodeName}" : "any other node");
-        return Show(volume, new(store.CaptureLists()));
+        return Show(volume, store.CaptureLists());
+    }
+
+    public override async Task<VolumeInstructions> Report(VolumeReport request, ServerCallContext context)
+    {
+        try
+        {
+            return await _checker.ReportAsync(context.Caller().NodeId, request, context.CancellationToken);
+        }
+        catch (StoreException e)
+        {
+            throw Refusal.From(e);
+        }
     }
 
     public override async Task<RemoveLocalVolumeResponse> Remove(RemoveLocalVolumeRequest request, ServerCallContext context)
@@ -80,6 +76,10 @@ public sealed partial class VolumesService(
         StoredVolumeCopy[] copies = request.Node.Length == 0 ? [.. volume.Copies]
             : [store.Read(view => FindCopy(view, volume, request.Node))];
         CheckUnused(volume, copies, isWhole: request.Node.Length == 0);
+        if (request is { Node.Length: > 0, Force: false })
+        {
+            await CheckPinnedCopyAsync(volume, copies[0]);
+        }
         string?[] failures = await Task.WhenAll(copies.Select(c => DeleteAsync(volume.Name, c, context.CancellationToken)));
         await WriteAsync(tx =>
         {
@@ -92,6 +92,7 @@ public sealed partial class VolumesService(
                 StoredVolumes.PutAndSuspendIfEmpty(tx, rest, "the volume was removed");
             }
         });
+        await ForgetOnNodesAsync(volume.Name, copies.Where((_, i) => failures[i] is null || request.Force));
         List<string> left = [.. failures.OfType<string>()];
         return left.Count == 0 || request.Force
             ? new() { Warnings = { left.Select(why => $"{why}. Delete it there with: docker volume rm {volume.Name}") } }
@@ -100,51 +101,49 @@ public sealed partial class VolumesService(
                 + "and then repeat this command with --force");
     }
 
-    private static StoredVolume Find(IStoreView view, string name) => StoredVolumes.Find(view, name)
-        ?? throw Refusal.NotFound($"volume {UserText.Short(name)} not found; swarmctl volume ls lists the volumes that have a node");
-
-    private static StoredVolume FindUnlocked(IStoreView view, string name) => Find(view, name) switch
+    // Otherwise the next service with this name would adopt the copy, until the node reports again.
+    private async Task ForgetOnNodesAsync(string volume, IEnumerable<StoredVolumeCopy> copies)
     {
-        { Hold: { OperationId.Length: > 0 } hold } =>
-            throw Refusal.Precondition($"the {hold.Description} is in progress; wait for it, or cancel it: swarmctl volume cancel {name}"),
-        var volume => volume,
-    };
-
-    private static StoredVolumeCopy FindCopy(IStoreView view, StoredVolume volume, string node) =>
-        volume.CopyOn(node) ?? volume.Copies.Where(c => NameOf(view, c) == node).ToList() switch
+        foreach (StoredVolumeCopy copy in copies)
         {
-            [var only] => only,
-            [] => throw Refusal.NotFound(
-                $"volume {volume.Name} has no copy on node {UserText.Short(node)}, only on "
-                + Names(volume.Copies.Select(c => NameOf(view, c)))),
-            var several => throw Refusal.Invalid(
-                $"several nodes are named {UserText.Short(node)}: use one of the ids {Names(several.Select(static c => c.NodeId))}"),
-        };
-
-    private static StoredVolumeCopy? OnlyCopyInUse(IStoreView view, StoredVolume volume) =>
-        volume.Copies.Where(static c => !c.Released).ToList() switch
-        {
-            [] => null,
-            [var only] => only,
-            var several => throw Refusal.Invalid(
-                $"services use volume {volume.Name} on several nodes: choose one of {Names(several.Select(c => NameOf(view, c)))} "
-                + "with --node"),
-        };
-
-    // Such a task would continue to write, and its service would adopt the copy again.
-    private static void CheckNoTaskStays(IStoreView view, string volume, StoredVolumeCopy copy)
-    {
-        if (!VolumeAdoption.IsUnavailable(view.Get<Node>(copy.NodeId)) && view.TasksByNode(copy.NodeId).FirstOrDefault(Stays) is { } task)
-        {
-            throw Refusal.Precondition(
-                $"task {ObjectNames.ServiceAndSlot(task)} is using volume {volume} on node {NameOf(view, copy)}: drain the node or "
-                + "scale the service to 0 first");
+            await WriteAsync(tx =>
+            {
+                if (StoredVolumes.Inventories.Find(tx, copy.NodeId) is { } inventory
+                    && inventory.Volumes.FirstOrDefault(disk => disk.Name == volume) is { } removed)
+                {
+                    inventory.Volumes.Remove(removed);
+                    StoredVolumes.Inventories.Put(tx, copy.NodeId, inventory);
+                }
+            });
         }
+    }
 
-        bool Stays(SwarmTask t) => VolumeAdoption.IsLive(t) && VolumeHolds.Of(view, t) is null
-            && view.Get<Service>(t.ServiceId) is { } service
-            && LocalVolumes.TiedTo(service, t).Contains(volume)
-            && !VolumeAdoption.HasSuccessor(t, view.TasksBySlot(t.ServiceId, t.Slot).Where(static next => next.NodeId.Length == 0));
+    // Null if the node cannot be asked.
+    private async Task<DiskVolume?> InspectAsync(string nodeId, string volume)
+    {
+        Node? node = store.Read(view => view.Get<Node>(nodeId));
+        bool canRespond = !TaskFacts.IsUnreachable(node) && node!.Supports(Feature.VolumeIdentities) && NamedVolumes.IsValid(volume);
+        return canRespond ? await InspectOnNode(node!, volume, CancellationToken.None) : null;
+    }
+
+    // Users delete an old copy because they believe that a newer one exists.
+    private async Task CheckPinnedCopyAsync(StoredVolume volume, StoredVolumeCopy old)
+    {
+        if (old is not { Released: true, Incomplete: false } || volume.CopyFor("") is not { } pinned)
+        {
+            return;
+        }
+        if (await InspectAsync(pinned.NodeId, volume.Name) is { } found && store.Read(view => view.Get<Node>(pinned.NodeId)) is { } node)
+        {
+            volume = new CopyReview(node, found).Apply(volume, hasTaskStarted: true, Ids.New(), time.GetUtcNow().ToTimestamp());
+        }
+        if (store.Read(view => VolumeFaults.Of(view, volume)) is { } fault)
+        {
+            string name = store.Read(view => NameOf(view, old));
+            throw Refusal.Precondition(
+                $"node {name} may have the last copy, because {fault.Summary}. To continue with it: swarmctl volume release "
+                + $"{volume.Name} --to {name}. To delete it nevertheless, add --force");
+        }
     }
 
     private void CheckUnused(StoredVolume volume, StoredVolumeCopy[] copies, bool isWhole)
@@ -183,30 +182,36 @@ public sealed partial class VolumesService(
         return null;
     }
 
-    private LocalVolume Show(StoredVolume volume, VolumeUses uses) => new()
+    private LocalVolume Show(StoredVolume volume, IStoreLists all) => Show(volume, new(all), new(all));
+
+    private LocalVolume Show(StoredVolume volume, VolumeUses uses, FoundVolumes found) => new()
     {
         Name = volume.Name,
         Operation = volume.Hold?.Description ?? "",
-        Copies =
-        {
-            volume.Copies.OrderBy(static c => c.Released).Select(copy => new LocalVolumeCopy
-            {
-                NodeId = copy.NodeId,
-                NodeName = store.Read(view => NameOf(view, copy)),
-                NodeState = VolumeWait.StateOf(store.Read(view => view.Get<Node>(copy.NodeId))),
-                Released = copy.Released,
-                Incomplete = copy.Incomplete,
-                Services = { uses.ServicesOf(volume, copy) },
-                Since = copy.Since,
-            }),
-        },
+        Copies = { volume.Copies.OrderBy(static c => c.Released).Select(c => Show(volume, c, uses, found.On(c.NodeId, volume.Name))) },
     };
 
-    private static string NameOf(IStoreView view, StoredVolumeCopy copy) =>
-        view.Get<Node>(copy.NodeId) is { } node ? UserText.Short(ObjectNames.Of(node)) : copy.NodeName;
-
-    private static string Names(IEnumerable<string> names) =>
-        string.Join(", ", names.Take(MaxNamesShown)) + (names.Skip(MaxNamesShown).Any() ? ", …" : "");
+    private LocalVolumeCopy Show(StoredVolume volume, StoredVolumeCopy copy, VolumeUses uses, DiskVolume? disk)
+    {
+        Node? node = store.Read(view => view.Get<Node>(copy.NodeId));
+        var shown = new LocalVolumeCopy
+        {
+            NodeId = copy.NodeId,
+            NodeName = store.Read(view => NameOf(view, copy)),
+            NodeState = VolumeWait.StateOf(node),
+            Released = copy.Released,
+            Incomplete = copy.Incomplete,
+            Services = { uses.ServicesOf(volume, copy) },
+            Since = copy.Since,
+            Fault = VolumeFaults.NameOf(copy),
+            Unchecked = node?.Supports(Feature.VolumeIdentities) == false || disk?.Error.Length > 0,
+        };
+        if (disk is { HasSizeBytes: true })
+        {
+            shown.SizeBytes = disk.SizeBytes;
+        }
+        return shown;
+    }
 
     private async Task WriteAsync(Action<WriteTransaction> change)
     {

@@ -6,6 +6,7 @@ using Skep.Manager.Control;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Sites.Claims;
+using Skep.Manager.Volumes;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
@@ -71,6 +72,7 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
         {
             NotePorts(admitted);
             plan.Warnings.Add(ServiceWarnings.OfInactiveLabels(admitted));
+            plan.Warnings.Add(SameDataWarnings.Of(_tx, present.Service?.Spec, admitted));
             var trial = FitTrial.Of(store, present, spec, now, _tx);
             plan.ReplacesTasks = trial.ReplacesTasks;
             plan.Fit = fleet.TryRead(static f => f) is null ? null : trial.Run(fleet, _usage, reserves: !isLast);

@@ -137,7 +137,8 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         {
             return (RowState.Unstable, null);
         }
-        SwarmTask? refused = troubled.Find(IsRefused) ?? troubled.Find(cluster.IsLost);
+        SwarmTask? refused = troubled.Find(IsRefused) ?? troubled.Find(cluster.IsLost)
+            ?? troubled.Take(MaxTasks).FirstOrDefault(task => cluster.VolumeFaultOf(task) is not null);
         return troubled.Take(MaxTasks).FirstOrDefault(IsFailing) is { } failing ? (RowState.Failing, failing)
             : cluster.RouteOutageOf(service) is not null ? (RowState.Failing, null)
             : refused is not null || IsWithoutNode(service) ? (RowState.Waiting, refused)

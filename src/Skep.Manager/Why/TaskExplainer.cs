@@ -88,6 +88,10 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         {
             return [OnHold(hold)];
         }
+        if (!TaskFacts.IsUnreachable(node) && cluster.VolumeFaultOf(task) is { } fault)
+        {
+            return [new() { Kind = Kind.NoNode, Summary = fault.Summary, Mend = fault.Advice, NodeId = task.NodeId }];
+        }
         if (task.DesiredState < TaskState.Running && Predecessor(task) is { } old)
         {
             return cluster.IsLost(old) ? [Starting(task, node)] : [Starting(task, node), Overlap(old)];

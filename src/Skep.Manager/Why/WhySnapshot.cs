@@ -62,6 +62,11 @@ internal sealed class WhySnapshot(
     /// <summary>The operation on a volume that keeps a task from starting, or null.</summary>
     public VolumeHold? HoldOf(SwarmTask task) => store.Read(view => VolumeHolds.Of(view, task));
 
+    /// <summary>What is wrong with the data for which a task waits on its node, or null.</summary>
+    public VolumeWait? VolumeFaultOf(SwarmTask task) => task.IsWanted() && task.Observed() is >= TaskState.Assigned and <= TaskState.Ready
+        ? store.Read(view => VolumeFaults.Of(view, task))
+        : null;
+
     /// <summary>What frameworks have reserved on nodes.</summary>
     public IReadOnlyList<StoredReservation> Reservations =>
         field ??= [.. store.Read(StoredShares.Reservations.All).Select(static r => r.Value)];

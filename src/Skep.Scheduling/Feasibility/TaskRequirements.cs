@@ -154,6 +154,7 @@ public sealed class TaskRequirements
         tied.Volumes = volumes;
         tied._keyWithoutKinds += string.Concat(
             volumes.Held.Select(static v => $"\nV{v.NodeId}").Concat(volumes.Released.Select(static v => $"\nR{v.NodeId}")));
+        tied._keyWithoutKinds += volumes.Undecided is null ? "" : "\nU";
         return tied;
     }
 

@@ -20,6 +20,10 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
     /// <param name="stateOf">Finds a node by its id.</param>
     public static VolumeWait? Of(TaskRequirements task, Func<string, NodeState?> stateOf)
     {
+        if (task.Volumes.Undecided is { } undecided)
+        {
+            return new($"the {undecided.Hold.Description}", $"Choose the copy to use: swarmctl volume release {undecided.Name} --to NODE");
+        }
         if (task.Volumes.Held is not [var held, ..])
         {
             return task.Volumes.Released.FirstOrDefault(old => stateOf(old.NodeId) is { } state
@@ -30,24 +34,25 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
         string name = NameOf(held, stateOf);
         string where = $"volume {held.Volume} is on node {name}";
         string release = $"To start with an empty volume on another node: swarmctl volume release {held.Volume}";
+        string restore = $"If the node is lost, restore a backup: swarmctl volume restore {held.Volume} --replace --node NODE.";
         if (task.Volumes.Held.FirstOrDefault(other => other.NodeId != held.NodeId) is { } apart)
         {
             return new(
                 $"{where}, but volume {apart.Volume} is on node {NameOf(apart, stateOf)}",
-                $"Mount only one of them. To start with an empty {apart.Volume} on {name}: swarmctl volume release {apart.Volume}");
+                $"Bring them together: swarmctl volume move {apart.Volume} {name}");
         }
         if (stateOf(held.NodeId) is not { } node)
         {
             return new(
                 $"{where}, which was removed from the cluster",
                 $"If the machine has rejoined, or another node has the data: swarmctl volume release {held.Volume} --to NODE. "
-                + release);
+                + $"{restore} {release}");
         }
         if (!Feasibility.IsReady(node.Node))
         {
             string state = StateOf(node.Node);
             string start = state is "drained" or "paused" ? $"To continue with the data: swarmctl node activate {name}."
-                : $"Start swarmd on {name}, and the task continues with its data.";
+                : $"Start swarmd on {name}, and the task continues with its data. {restore}";
             return new($"{where}, which is {(state == "unknown" ? "not registered yet" : state)}", $"{start} {release}");
         }
         if (task.Volumes.Released.FirstOrDefault(old => old.NodeId == held.NodeId) is { } stale)

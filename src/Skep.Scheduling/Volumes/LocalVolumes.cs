@@ -21,7 +21,7 @@ public static class LocalVolumes
             : [];
 
     /// <summary>The named local volumes that a task mounts, whether they tie it or not.</summary>
-    public static IReadOnlyList<string> MountedBy(SwarmTask task) => MountsAny(task.Spec) ? Names(task, static _ => true) : [];
+    public static IReadOnlyList<string> MountedBy(SwarmTask task) => MountsAny(task.Spec) ? NamedVolumes.MountedBy(task) : [];
 
     /// <summary>Whether a spec mounts a named local volume.</summary>
     public static bool MountsAny(TaskSpec? spec) => spec?.Container?.Mounts is { Count: > 0 } mounts && mounts.Any(NamedVolumes.IsLocal);

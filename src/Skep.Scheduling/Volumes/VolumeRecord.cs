@@ -52,9 +52,45 @@ public static class VolumeRecord
             changed.Copies.MaxBy(static c => c.Services.Count)!.Services.RemoveAt(0);
         }
         copy.Services.Add(service.Length > 0 ? [service] : (string[])[]);
+        if (copy is { Released: true, Identity: { } earlier })
+        {
+            // Its disk says that it was superseded.
+            changed.Renew(copy, earlier.Id, now);
+        }
         copy.Since = copy.Released ? now : copy.Since;
+        copy.AwaitsFirstTask |= known is null or { Released: true };
         (copy.Released, copy.OnlyTaskId) = (false, known is null ? assignedTaskId : "");
         return changed;
+    }
+
+    /// <summary>Ties services to the copy on a node. The copy is pinned even if there are none.</summary>
+    public static StoredVolume TieAll(this StoredVolume volume, IEnumerable<string> services, Node node, Timestamp now) =>
+        services.DefaultIfEmpty("").Aggregate(volume, (record, service) => record.Tie(service, node, now));
+
+    /// <summary>
+    /// Declares that whatever a copy's disk has is the volume's latest data. Unlike the other methods, it changes the record in place.
+    /// </summary>
+    /// <param name="after">A generation on that disk which the record may not know.</param>
+    public static void Renew(this StoredVolume volume, StoredVolumeCopy copy, string id, Timestamp now, ulong after = 0)
+    {
+        // A restored record does not know the generations since its backup, and the time exceeds them too.
+        ulong latest = Math.Max(after, volume.Copies.Max(static c => c.Identity?.Generation ?? 0));
+        copy.Identity = new() { Id = id, Generation = Math.Max(latest + 1, (ulong)now.ToDateTimeOffset().ToUnixTimeMilliseconds()) };
+        (copy.Fault, copy.FaultDetail) = (StoredVolumeCopy.Types.Fault.None, "");
+        (copy.IsPending, copy.IsRestored, copy.IsDisplaced) = (true, false, false);
+    }
+
+    /// <summary>The identity for the disk of a released copy that has had one.</summary>
+    public static VolumeIdentity SupersededIdentityOf(this StoredVolume volume, StoredVolumeCopy released)
+    {
+        StoredVolumeCopy? successor = volume.CopyFor("");
+        return new()
+        {
+            Id = released.Identity.Id,
+            Generation = Math.Max(successor?.Identity?.Generation ?? 0, released.Identity.Generation + 1),
+            IsSuperseded = true,
+            SupersededBy = successor?.NodeName ?? "",
+        };
     }
 
     /// <summary>Records that a node has data under the volume's name to which no service is tied.</summary>

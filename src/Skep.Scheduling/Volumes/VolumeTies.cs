@@ -13,6 +13,9 @@ public sealed record VolumeTies(IReadOnlyList<VolumeOnNode> Held, IReadOnlyList<
     /// <summary>The task may run on any node.</summary>
     public static VolumeTies None { get; } = new([], []);
 
+    /// <summary>A volume with several copies, among which a person has yet to choose. The task then gets no node.</summary>
+    public StoredVolume? Undecided { get; init; }
+
     /// <summary>Whether the task may run on any node.</summary>
     public bool IsEmpty => Held.Count + Released.Count == 0;
 
@@ -27,6 +30,7 @@ public sealed record VolumeTies(IReadOnlyList<VolumeOnNode> Held, IReadOnlyList<
             return None;
         }
         List<VolumeOnNode> held = [], released = [];
+        StoredVolume? undecided = null;
         foreach (StoredVolume volume in volumes.Select(recordOf).OfType<StoredVolume>())
         {
             if (volume.CopyFor(service) is { } copy)
@@ -36,9 +40,10 @@ public sealed record VolumeTies(IReadOnlyList<VolumeOnNode> Held, IReadOnlyList<
             else
             {
                 released.AddRange(volume.Copies.Select(c => new VolumeOnNode(volume.Name, c.NodeId, c.NodeName)));
+                undecided ??= volume is { Hold.OperationId: "" } ? volume : null;
             }
         }
-        return new(held, released);
+        return new(held, released) { Undecided = undecided };
     }
 
     /// <summary>Whether the task may run on a node.</summary>
@@ -58,6 +63,6 @@ public sealed record VolumeTies(IReadOnlyList<VolumeOnNode> Held, IReadOnlyList<
                 return false;
             }
         }
-        return true;
+        return Undecided is null;
     }
 }

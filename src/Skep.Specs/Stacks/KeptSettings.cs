@@ -11,7 +11,10 @@ internal static class KeptSettings
         ServiceSpec declared, ServiceSpec stored, bool keepsReplicas, Action<ServiceSpec, ServiceSpec?>? pinImage = null)
     {
         ServiceSpec spec = ServiceDefaults.WithLabels(declared, stored);
-        if (keepsReplicas && stored.Replicated is { } had)
+
+        // A service that returns to the file after a failed rename must start again.
+        bool wasStoppedByDeployment = stored is { Replicated.Replicas: 0 } && stored.Annotations.Labels.ContainsKey(StackLabels.StoppedFor);
+        if (keepsReplicas && !wasStoppedByDeployment && stored.Replicated is { } had)
         {
             spec.Replicated?.Replicas = had.Replicas;
         }

@@ -72,9 +72,13 @@ internal static class PlanText
         }
         foreach (PlannedVolume volume in volumes)
         {
-            string where = volume.Nodes.Count > 0 ? $"on {string.Join(", ", volume.Nodes)}"
-                : volume.Pinned ? "new; it stays on the node of its first task"
-                : "not pinned to a node";
+            string where = volume switch
+            {
+                { Adopted: true } => $"found on {string.Join(", ", volume.Nodes)}; its tasks use that data, and stay there",
+                { Nodes.Count: > 0 } => $"on {string.Join(", ", volume.Nodes)}",
+                { Pinned: true } => "new; it stays on the node of its first task",
+                _ => "not pinned to a node",
+            };
             output.WriteLine(OneLine.Of($"  {volume.Name} ({string.Join(", ", volume.Services)}): {where}"));
         }
     }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Grpc.Core;
+using Skep.Api;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
@@ -13,6 +14,8 @@ internal static class VolumeCommands
 {
     public const string NameMissing = "expected the name of a volume";
 
+    private const int MaxNodesShown = 5;
+
     private static readonly Argument<string[]> Name = CommandFactory.Words("VOLUME");
     private static readonly Option<bool> Quiet = CommonFlags.Quiet("Only display names");
     private static readonly Option<string> ReleasedNode = CommonFlags.Text(
@@ -22,7 +25,7 @@ internal static class VolumeCommands
     private static readonly Option<string> RemovedNode = CommonFlags.Text("--node", "Delete only the copy on this node", "node");
     private static readonly Option<bool> Force = new("--force", "-f")
     {
-        Description = "Remove the record even if a node cannot delete its data; a volume in use still cannot be removed",
+        Description = "Also forget data that a node cannot delete, and delete a copy that may be the last; never a volume in use",
     };
 
     public static Command All() => CommandFactory.Group(
@@ -62,15 +65,32 @@ internal static class VolumeCommands
             volumes.ForEach(volume => s.Output.WriteLine(volume.Name));
             return;
         }
-        TabText table = TabText.ForList().Header("Name", "Node", "Node Status", "Status", "Services");
+        TabText table = TabText.ForList().Header("Name", "Node", "Node Status", "Status", "Services", "Size");
         foreach (LocalVolume volume in volumes)
         {
             foreach (LocalVolumeCopy copy in volume.Copies)
             {
-                table.Line($"{volume.Name}\t{NodeOf(s, copy)}\t{copy.NodeState}\t{StatusOf(copy)}\t{string.Join(", ", copy.Services)}");
+                string services = string.Join(", ", copy.Services);
+                table.Line($"{volume.Name}\t{NodeOf(s, copy)}\t{copy.NodeState}\t{StatusOf(copy)}\t{services}\t{SizeOf(copy)}");
             }
         }
         s.Output.Write(table);
+        WarnAboutUnchecked(s, volumes);
+    }
+
+    private static void WarnAboutUnchecked(Session s, IEnumerable<LocalVolume> volumes)
+    {
+        List<string> nodes =
+        [
+            .. volumes.SelectMany(static volume => volume.Copies).Where(static copy => copy is { Unchecked: true, Released: false })
+                .Select(static copy => copy.NodeName).Distinct().Order(StringComparer.Ordinal),
+        ];
+        if (nodes.Count > 0)
+        {
+            s.Around.Warn(
+                $"volumes are unchecked on {UserText.Count(nodes.Count, "node")} ({string.Join(", ", nodes.Take(MaxNodesShown))}), so a "
+                + "task may start on missing data. The check needs swarmd 0.4.0 or later, as root, with access to the engine's directory");
+        }
     }
 
     private static async Task InspectAsync(Session s, CancellationToken ct)
@@ -89,10 +109,12 @@ internal static class VolumeCommands
                 .LineIf("  ID", copy.NodeId)
                 .LineIf("  Node Status", copy.NodeState)
                 .LineIf("  Status", StatusOf(copy))
+                .LineIf("  Size", SizeOf(copy))
                 .LineIf("  Since", HumanTime.Ago(copy.Since, s.Now))
                 .LineIf("  Services", string.Join(", ", copy.Services));
         }
         s.Output.Write(text);
+        WarnAboutUnchecked(s, [volume]);
     }
 
     private static async Task ReleaseAsync(Session s, CancellationToken ct)
@@ -130,8 +152,16 @@ internal static class VolumeCommands
 
     private static string NodeOf(Session s, LocalVolumeCopy copy) => s.Flags.GetValue(GlobalFlags.NoResolve) ? copy.NodeId : copy.NodeName;
 
-    private static string StatusOf(LocalVolumeCopy copy) =>
-        copy.Incomplete ? "incomplete" : copy.Released ? "released" : copy.Services.Count > 0 ? "in use" : "unused";
+    private static string SizeOf(LocalVolumeCopy copy) => copy.HasSizeBytes ? ByteSizes.Format((long)copy.SizeBytes) : "";
+
+    private static string StatusOf(LocalVolumeCopy copy) => copy switch
+    {
+        { Incomplete: true } => "incomplete",
+        { Released: true } => "released",
+        { Fault.Length: > 0 } => copy.Fault,
+        { Services.Count: > 0 } => "in use",
+        _ => "unused",
+    };
 
     private static async Task<T> CallAsync<T>(Session s, Func<Client, AsyncUnaryCall<T>> call)
     {

@@ -79,7 +79,7 @@ public sealed class A_database_on_a_volume
 
     private async Task IsReleasedAndDeletedAsync(SkepCluster c, DockerEngine engine, DockerEngine other)
     {
-        Assert.Matches(@"(?m)^pgdata +node-2 +ready +in use +db$", await c.OkAsync("volume", "ls"));
+        Assert.Matches(@"(?m)^pgdata +node-2 +ready +in use +db\b", await c.OkAsync("volume", "ls"));
         Assert.Contains("in use by service db", (await c.CtlAsync("volume", "rm", "pgdata")).Errors, StringComparison.Ordinal);
 
         await c.OkAsync("node", "drain", "node-2");

@@ -15,7 +15,10 @@ public abstract class VolumeCluster
 {
     protected const string Db = "db";
 
-    protected VolumeCluster() => Volumes = new(Cluster.Store, Delete, Cluster.Time, NullLogger<VolumesService>.Instance);
+    protected VolumeCluster() => Volumes = new(Cluster.Store, Delete, Cluster.Time, NullLogger<VolumesService>.Instance)
+    {
+        InspectOnNode = (node, volume, _) => Task.FromResult(Inspect(node.Id, volume)),
+    };
 
     private protected LittleManager Cluster { get; } = new() { HasScheduler = true };
 
@@ -37,6 +40,9 @@ public abstract class VolumeCluster
         Assert.Equal(code, refused.StatusCode);
         return refused.Status.Detail;
     }
+
+    /// <summary>What a node has on its disk; null if its agent cannot tell.</summary>
+    protected virtual DiskVolume? Inspect(string node, string volume) => null;
 
     protected void Create(string name = Db, string source = "data", ulong replicas = 1, Action<ServiceSpec>? change = null) =>
         Cluster.Create(

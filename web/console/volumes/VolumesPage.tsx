@@ -82,7 +82,8 @@ export function VolumesPage() {
   );
 }
 
-function CopyState({ incomplete, released, services }: LocalVolumeCopy) {
+function CopyState({ incomplete, released, services, fault }: LocalVolumeCopy) {
+  if (fault) return <State tone="bad">{fault}</State>;
   if (incomplete) return <State tone="warning">incomplete</State>;
   return services && !released ? <State tone="good">in use</State> : <State tone="idle">{released ? "released" : "unused"}</State>;
 }

@@ -1,4 +1,5 @@
 using Skep.Agent.Executors;
+using Skep.Specs;
 using Skep.Storage;
 using Skep.Storage.Restic;
 using Skep.Storage.Trees;
@@ -30,6 +31,7 @@ internal sealed class VolumeSteps(
         StepAction.Activate => WithoutResult(ActivateAsync(step.ReplacedVolume, ct)),
         StepAction.Discard => DiscardAsync(ct),
         StepAction.CheckUnused => WithoutResult(Engine.CheckUnusedAsync(session.Volume, ct)),
+        StepAction.Mark => WithoutResult(Engine.MarkAsync(session.Volume, step.Identity, ct)),
         StepAction.BackUp => BackUpAsync(step, ct),
         StepAction.Fetch => FetchAsync(step, ct),
         _ => RepositorySteps.RunAsync(RepositoryOf(step), step, ct),
@@ -43,8 +45,17 @@ internal sealed class VolumeSteps(
         return new();
     }
 
-    private async Task<VolumeDirectory> ExistingAsync(CancellationToken ct) =>
-        await Engine.FindAsync(session.Volume, ct) ?? throw new IOException($"the engine has no volume {session.Volume}");
+    // The data may have vanished since the node's last report.
+    private async Task<VolumeDirectory> ExistingAsync(CancellationToken ct)
+    {
+        VolumeDirectory volume = await Engine.FindAsync(session.Volume, ct)
+            ?? throw new IOException($"the engine has no volume {session.Volume}");
+        if (session.Identity is { } expected && !(await Engine.InspectAsync(session.Volume, ct)).Identity.Satisfies(expected))
+        {
+            throw new IOException($"volume {session.Volume} does not have the data that it had; see swarmctl cluster status");
+        }
+        return volume;
+    }
 
     private async Task<VolumeStepResult> MeasureAsync(CancellationToken ct)
     {

@@ -138,7 +138,17 @@ public sealed class DockerExecutor : IExecutor
     /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
     public Task RemoveUnusedNetworksAsync(CancellationToken ct) => _services.Overlays.RemoveUnusedAsync(ct);
 
-    public IVolumeDirectories Volumes => new EngineVolumes(_services);
+    public IVolumeDirectories Volumes => field ??= new EngineVolumes(_services);
+
+    public async Task PullAsync(string image, string registryAuth, CancellationToken ct)
+    {
+        // As for a task, an image that the engine has is used if its registry cannot be reached.
+        string? failure = await _services.Images.ProvideAsync(serviceId: "", image, registryAuth, ct);
+        if (failure is not null && !await _services.Images.HasAsync(ImageReference.InEngine(image), ct))
+        {
+            throw new TaskRejectedException(failure);
+        }
+    }
 
     public IController CreateController(SwarmTask task, ITaskDependencies dependencies)
     {

@@ -1,14 +1,22 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
+using Skep.Agent.Volumes;
+using Skep.Specs;
 using Skep.Storage;
+using Skep.V1;
 
 namespace Skep.Agent.Executors.Docker;
 
 internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectories
 {
+    private const int MaxNameChars = 200;
+
+    private static readonly string EventsPath = "/events?filters=" + Uri.EscapeDataString("""{"type":["volume"]}""");
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RemovalInterval = TimeSpan.FromMilliseconds(200);
+
+    private readonly VolumeSizes _sizes = new(services.Options.Time, services.Logger);
 
     public async Task<VolumeDirectory?> FindAsync(string name, CancellationToken ct) =>
         await SendAsync(HttpMethod.Get, PathOf(name), null, ct) switch
@@ -18,6 +26,48 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
                 $"volume {name} has another driver or driver options, so its data is not in the engine's directory; copy it by hand"),
             var volume => new((string?)volume["Mountpoint"] ?? ""),
         };
+
+    public async Task<DiskVolume> InspectAsync(string name, CancellationToken ct)
+    {
+        if (await SendAsync(HttpMethod.Get, PathOf(name), null, ct) is not { } json)
+        {
+            return new() { Name = name };
+        }
+        Dictionary<string, string> writers = await ForeignWritersAsync(new() { Filters = Filters(("volume", name)) }, ct);
+        return Inspect(new(json), writers);
+    }
+
+    public async Task<VolumeReport> ListAsync(CancellationToken ct)
+    {
+        JsonObject? response = await SendAsync(HttpMethod.Get, "/volumes", null, ct);
+        List<EngineVolume> named =
+        [
+            .. (response?["Volumes"] as JsonArray ?? []).Select(static json => new EngineVolume(json!))
+                .Where(static volume => !volume.IsAnonymous).OrderBy(static volume => volume.Name, StringComparer.Ordinal),
+        ];
+        List<EngineVolume> reported = [.. named.Take(NamedVolumes.MaxReported)];
+        Dictionary<string, string> writers = reported.Count == 0 ? [] : await ForeignWritersAsync(new(), ct);
+        _sizes.Refresh([.. reported.Where(static v => v.IsLocal).Select(static v => v.DataDirectory).OfType<string>()], ct);
+        return new() { Volumes = { reported.Select(volume => Inspect(volume, writers)) }, IsTruncated = named.Count > reported.Count };
+    }
+
+    public async Task WatchAsync(Action onChange, CancellationToken ct)
+    {
+        using HttpResponseMessage response = await services.Engine.StreamAsync(EventsPath, ct);
+        using var events = new StreamReader(await response.Content.ReadAsStreamAsync(ct));
+        do
+        {
+            onChange();
+        }
+        while (await events.ReadLineAsync(ct) is not null);
+    }
+
+    public async Task MarkAsync(string name, VolumeIdentity identity, CancellationToken ct)
+    {
+        JsonObject json = await SendAsync(HttpMethod.Get, PathOf(name), null, ct)
+            ?? throw new IOException($"the engine has no volume {name}");
+        await BlockingWork.RunAsync(() => new EngineVolume(json).IdentityFile.Write(identity));
+    }
 
     public async Task<VolumeDirectory> CreateAsync(string name, CancellationToken ct)
     {
@@ -64,6 +114,32 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
                 await Task.Delay(RemovalInterval, time, ct);
             }
         }
+    }
+
+    private DiskVolume Inspect(EngineVolume volume, Dictionary<string, string> writers)
+    {
+        DiskVolume disk = volume.Inspect();
+        disk.ForeignWriter = writers.GetValueOrDefault(volume.Name, "");
+        if (_sizes.Of(volume.DataDirectory) is { } size)
+        {
+            disk.SizeBytes = size;
+        }
+        return disk;
+    }
+
+    // For each volume, the name of a running container that writes to it, and is not a task of this node.
+    private async Task<Dictionary<string, string>> ForeignWritersAsync(ContainersListParameters which, CancellationToken ct)
+    {
+        Dictionary<string, string> writers = [];
+        foreach (ContainerListResponse container in (await ListAsync(which, ct)).Where(c => !IsOwn(c)))
+        {
+            string name = string.Concat((container.Names?.FirstOrDefault()?.TrimStart('/') ?? container.ID).Take(MaxNameChars));
+            foreach (MountPoint mount in (container.Mounts ?? []).Where(static m => m is { RW: true, Name.Length: > 0 }))
+            {
+                writers[mount.Name!] = name;
+            }
+        }
+        return writers;
     }
 
     private bool IsOwn(ContainerListResponse container) =>

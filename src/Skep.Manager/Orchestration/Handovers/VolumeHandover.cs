@@ -43,10 +43,10 @@ internal static class VolumeHandover
         }
     }
 
-    /// <summary>After a hold, removes a waiting task that is not needed or is on the wrong node.</summary>
+    /// <summary>Without a hold, removes a waiting task that is not needed, and one that is on the wrong node.</summary>
     public static void Release(ServicePlan plan, Slot slot)
     {
-        while (slot.Tasks.FindLast(t => t.Desired == TaskState.Ready && IsUseless(plan, slot, t)) is { } task)
+        while (slot.Tasks.FindLast(t => t.IsWanted && IsUseless(plan, slot, t)) is { } task)
         {
             if (slot.Wanted.All(t => t == task))
             {
@@ -76,5 +76,5 @@ internal static class VolumeHandover
     }
 
     private static bool IsUseless(ServicePlan plan, Slot slot, PlannedTask task) => plan.Snapshot.Misplaced.Contains(task.Id)
-        || (VolumeHolds.IsSuccessor(task.Task) && slot.Wanted.Any(t => t != task));
+        || (task.Desired == TaskState.Ready && VolumeHolds.IsSuccessor(task.Task) && slot.Wanted.Any(t => t != task));
 }

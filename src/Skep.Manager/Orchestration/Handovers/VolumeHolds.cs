@@ -24,16 +24,35 @@ internal static class VolumeHolds
     public static bool IsLeftBehind(IStoreView view, SwarmTask task) =>
         VolumesOf(view, task).Any(name => StoredVolumes.Find(view, name)?.CopyOn(task.NodeId)?.Released == true);
 
-    /// <summary>Whether a task waits to start on a node that its volumes have left, or have not reached.</summary>
+    /// <summary>
+    /// Whether a task waits to start on a node that its volumes have left or have not reached, or runs on a copy that a newer one has
+    /// displaced.
+    /// </summary>
     public static bool IsMisplaced(IStoreView view, SwarmTask task) =>
-        task is { DesiredState: TaskState.Ready, NodeId.Length: > 0 } && LocalVolumes.MountsAny(task.Spec)
-        && (IsSuccessor(task) || IsLeftBehind(view, task))
+        task.NodeId.Length > 0 && LocalVolumes.MountsAny(task.Spec) && MustFollowVolumes(view, task)
         && !VolumeTies.Of(VolumesOf(view, task), task.ServiceAnnotations?.Name ?? "", name => StoredVolumes.Find(view, name))
             .Allow(task.NodeId);
 
     /// <summary>Whether a task was prepared for the end of an operation, and still waits.</summary>
     public static bool IsSuccessor(SwarmTask task) =>
         task.DesiredState == TaskState.Ready && Succession.Of(task)?.Cause == HandoverCause.Volume;
+
+    private static bool MustFollowVolumes(IStoreView view, SwarmTask task)
+    {
+        if (task.DesiredState == TaskState.Ready)
+        {
+            return IsSuccessor(task) || IsLeftBehind(view, task);
+        }
+
+        // The restart supervisor replaces these.
+        if (task.HasEnded() || TaskFacts.IsUnreachable(view.Get<Node>(task.NodeId)))
+        {
+            return false;
+        }
+        return task.Observed() <= TaskState.Ready
+            ? IsLeftBehind(view, task)
+            : VolumesOf(view, task).Any(name => StoredVolumes.Find(view, name)?.CopyOn(task.NodeId)?.IsDisplaced == true);
+    }
 
     // A successor needs its predecessor's data even if the service has been scaled up since.
     private static IReadOnlyList<string> VolumesOf(IStoreView view, SwarmTask task) => IsSuccessor(task) ? LocalVolumes.MountedBy(task)

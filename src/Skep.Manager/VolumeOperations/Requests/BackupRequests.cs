@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Api.Backups;
 using Skep.Manager.Orchestration;
+using Skep.Scheduling;
 using Skep.Store;
 using Skep.V1;
 using Kind = Skep.V1.VolumeOperation.Types.Kind;
@@ -130,6 +131,12 @@ internal static class BackupRequests
         if (present.Length > 0 && request is { Command: "", Replace: false })
         {
             throw Refusal.Precondition($"volume {request.Volume} exists; restore to a new name, or add --replace, which keeps its data");
+        }
+        if (present.Length > 0 && request is { NodeId: "", Command: "" } && TaskFacts.IsUnreachable(view.Get<Node>(present)))
+        {
+            throw Refusal.Precondition(
+                $"node {VolumeChecks.NameOf(view, present)} is {VolumeWait.StateOf(view.Get<Node>(present))}; start its swarmd, or "
+                + "restore the volume on another node with --node");
         }
         Node target = VolumeChecks.Usable(view, request.NodeId.Length > 0 ? request.NodeId
             : present.Length > 0 ? present

@@ -38,7 +38,7 @@ internal static class VolumeChecks
     public static VolumeOperation NewOperation(IStoreView view, IReadOnlyList<string> volumes, DateTimeOffset now)
     {
         // Such a leader would ignore holds, and start a successor on an empty volume.
-        if (view.List<Node>().FirstOrDefault(static n => n.Role == NodeRole.Manager && !CanOperate(n)) is { } old)
+        if (view.List<Node>().FindManagerWithout(Feature.VolumeOperations) is { } old)
         {
             throw Refusal.Precondition(
                 $"manager {NameOf(view, old.Id)} runs an earlier release; upgrade it first: swarmctl cluster upgrade");
@@ -69,9 +69,17 @@ internal static class VolumeChecks
                 $"services use different data under the name {volume} on several nodes; see swarmctl volume inspect {volume}"),
         };
 
-    /// <summary>The node of the copy that is in use, which must be able to take part.</summary>
-    public static Node NodeOf(IStoreView view, string volume) => Usable(view, FindNode(view, volume)
-        ?? throw Refusal.NotFound($"volume {UserText.Short(volume)} not found, or released; see swarmctl volume ls"));
+    /// <summary>The node of the copy that is in use, which must be able to take part, and have the data.</summary>
+    public static Node NodeOf(IStoreView view, string volume)
+    {
+        Node node = Usable(view, FindNode(view, volume)
+            ?? throw Refusal.NotFound($"volume {UserText.Short(volume)} not found, or released; see swarmctl volume ls"));
+
+        // A backup of the wrong data would let retention delete the good ones.
+        return VolumeFaults.Of(view, StoredVolumes.Find(view, volume)) is { } fault
+            ? throw Refusal.Precondition($"{fault.Summary}. {fault.Advice}")
+            : node;
+    }
 
     public static Node Usable(IStoreView view, string nodeId) => view.Get<Node>(nodeId) switch
     {
@@ -92,6 +100,5 @@ internal static class VolumeChecks
         ? $"it has an old copy; delete that first: swarmctl volume rm {old} --node {NameOf(view, node.Id)}"
         : null;
 
-    private static bool CanOperate(Node node) =>
-        node.Description?.Engine?.Labels.GetValueOrDefault(SkepMark.EngineLabel) is not (null or ['0', '.', '1' or '2', '.', ..]);
+    private static bool CanOperate(Node node) => node.Supports(Feature.VolumeOperations);
 }

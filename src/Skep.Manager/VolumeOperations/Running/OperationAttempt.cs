@@ -1,6 +1,7 @@
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Scheduling;
 using Skep.Store;
 using Skep.V1;
 using Stage = Skep.V1.VolumeHold.Types.Stage;
@@ -42,7 +43,9 @@ internal sealed class OperationAttempt(ClusterStore store, OpenVolumeSession ope
 
     public async Task<IVolumeSession> OpenAsync(string nodeId, string volume, CancellationToken ct)
     {
-        _sessions.Add(await open(nodeId, new() { Volume = volume, OperationId = Operation.Id }, ct));
+        StoredVolumeCopy? copy = store.Read(view => StoredVolumes.Find(view, volume))?.CopyOn(nodeId);
+        VolumeIdentity? expected = copy is { IsPending: false } ? copy.Identity : null;
+        _sessions.Add(await open(nodeId, new() { Volume = volume, OperationId = Operation.Id, Identity = expected }, ct));
         return _sessions[^1];
     }
 

@@ -1,10 +1,12 @@
+using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Scheduling;
 using Skep.V1;
 using StepAction = Skep.V1.VolumeStep.Types.Action;
 
 namespace Skep.Manager.VolumeOperations;
 
-/// <summary>Copies volumes while their tasks run, and the rest while they are stopped. The source is only read.</summary>
+/// <summary>Copies volumes while their tasks run, and the rest while they are stopped. The source's data is only read.</summary>
 internal sealed class VolumeMove(OperationAttempt attempt)
 {
     // Passes are repeated while they carry more than this, and less than half of the one before.
@@ -24,6 +26,23 @@ internal sealed class VolumeMove(OperationAttempt attempt)
         await CheckNodesAsync(ct);
         await attempt.WhileStoppedAsync(attempt.Stored.Move.MaxDowntime, FinishAsync, ct);
         await attempt.CommitAsync(snapshot: "", ct);
+        await SupersedeSourcesAsync(ct);
+    }
+
+    // Only after the commit, because a failed move continues on the source. If this fails, the node's next report makes up for it.
+    private async Task SupersedeSourcesAsync(CancellationToken ct)
+    {
+        string nodeId = attempt.Operation.NodeId;
+        if (attempt.Read(view => view.Get<Node>(nodeId))?.Supports(Feature.VolumeIdentities) != true)
+        {
+            return;
+        }
+        foreach ((string name, (IVolumeSession source, _)) in attempt.Operation.Volumes.Zip(_volumes))
+        {
+            StoredVolume volume = attempt.Read(view => StoredVolumes.Find(view, name))!;
+            VolumeIdentity superseded = volume.SupersededIdentityOf(volume.CopyOn(nodeId)!);
+            await source.RunAsync(new VolumeStep { Action = StepAction.Mark, Identity = superseded }, ct);
+        }
     }
 
     private async Task<ulong> StageAsync(CancellationToken ct)

@@ -1,6 +1,7 @@
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Manager.Orchestration;
 using Skep.Specs.Schedules;
 using Skep.Store;
 using Skep.V1;
@@ -77,6 +78,24 @@ internal static class BackupSchedules
             .Except(StoredOperations.Active(view).SelectMany(static stored => stored.Operation.Volumes)),
     ];
 
+    /// <summary>The schedules that a clock has advanced which was ahead, with the times that they should have.</summary>
+    public static List<StoredBackupSchedule> CorrectedForClock(IStoreLists view, DateTimeOffset now)
+    {
+        List<StoredBackupSchedule> corrected = [];
+        foreach ((_, StoredBackupSchedule stored) in Kind.All(view))
+        {
+            // As for jobs, a small step back of the clock repeats nothing. Otherwise the stored time is never later than this.
+            BackupSchedule schedule = stored.Schedule;
+            if (TryNextAfter(schedule, now + JobSchedules.ClockCorrection) < schedule.NextAt.ToDateTimeOffset()
+                && TryNextAfter(schedule, now) is { } next)
+            {
+                (schedule.NextAt, schedule.OverdueAt) = (next.ToTimestamp(), (next + Grace).ToTimestamp());
+                corrected.Add(stored);
+            }
+        }
+        return corrected;
+    }
+
     /// <summary>Starts one backup for all times that have passed.</summary>
     /// <returns>The backup if it cannot start, or null.</returns>
     public static VolumeOperation? Trigger(WriteTransaction tx, string volume, DateTimeOffset now)
@@ -138,8 +157,21 @@ internal static class BackupSchedules
     private static bool IsDue(BackupSchedule schedule, DateTimeOffset now) =>
         schedule.SuspendedBecause.Length == 0 && schedule.NextAt.ToDateTimeOffset() <= now;
 
-    private static void Put(WriteTransaction tx, StoredBackupSchedule stored) =>
+    public static void Put(WriteTransaction tx, StoredBackupSchedule stored) =>
         Kind.Put(tx, StoredVolumes.KeyOf(stored.Schedule.Volume), stored);
+
+    // Null if this manager lacks the time zone, which the next trigger reports.
+    private static DateTimeOffset? TryNextAfter(BackupSchedule schedule, DateTimeOffset now)
+    {
+        try
+        {
+            return CronSchedule.Parse(schedule.Schedule, schedule.TimeZone).NextAfter(now);
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
+    }
 
     private static DateTimeOffset NextAfter(BackupSchedule schedule, DateTimeOffset now)
     {

@@ -53,7 +53,7 @@ public sealed class EngineRestartTests : IDisposable
     {
         task.Status.State = TaskState.Accepted;
         task.Status.Timestamp = new Timestamp();
-        return new(task, run.Controller(task), null, OnMovedAsync, static _ => null, TimeProvider.System, NullLogger.Instance);
+        return new(task, run.Controller(task), null, OnMovedAsync, static (_, _) => default, TimeProvider.System, NullLogger.Instance);
     }
 
     private ValueTask OnMovedAsync(TaskManager manager, TaskStatus status)

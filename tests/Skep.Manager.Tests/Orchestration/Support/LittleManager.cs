@@ -57,6 +57,9 @@ internal sealed partial class LittleManager
     /// <summary>What becomes of tasks; by default they all run.</summary>
     public Func<SwarmTask, Fate> FateOf { get; set; } = static _ => Fate.Runs;
 
+    /// <summary>Whether a task's agent lets it enter READY or RUNNING now.</summary>
+    public Func<SwarmTask, TaskState, bool> MayEnter { get; set; } = static (_, _) => true;
+
     /// <summary>From ASSIGNED to READY.</summary>
     public TimeSpan PreparesFor { get; set; } = TimeSpan.FromSeconds(0.3);
 
@@ -274,7 +277,8 @@ internal sealed partial class LittleManager
         foreach (SwarmTask task in Store.Read(
             static v => v.List<SwarmTask>().Where(static t => t.Observed() is >= TaskState.Assigned and <= TaskState.Running).ToList()))
         {
-            if (Store.Read(v => v.Get<Node>(task.NodeId)) is { Status.State: NodeStatus.Types.State.Ready } && Next(task) is { } next)
+            if (Store.Read(v => v.Get<Node>(task.NodeId)) is { Status.State: NodeStatus.Types.State.Ready } && Next(task) is { } next
+                && (next > TaskState.Running || MayEnter(task, next)))
             {
                 reports.Add((task.Id, next));
             }

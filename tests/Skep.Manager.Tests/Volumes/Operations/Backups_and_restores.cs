@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Recovery;
 using Skep.Manager.Tests.Orchestration;
+using Skep.Manager.VolumeOperations;
 using Skep.V1;
 using StepAction = Skep.V1.VolumeStep.Types.Action;
 
@@ -225,6 +226,25 @@ public sealed class Backups_and_restores : OperationCluster
 
         Assert.Equal("", Finish(Request(static (api, call) => api.Backup(new() { Volume = "data" }, call))));
         Assert.Empty(Problems);
+    }
+
+    [Theory]
+    [InlineData(30 * 24, 1)]
+    [InlineData(0, 0)]
+    public void Continue_on_schedule_after_a_clock_that_was_ahead_is_corrected(int hoursAhead, int backupsInTheFuture)
+    {
+        StartDatabase();
+        var first = Schedule("@daily").NextAt.ToDateTimeOffset();
+        DateTimeOffset today = Cluster.Now;
+        Skip(TimeSpan.FromHours(hoursAhead));
+        Run(20);
+        Assert.Equal(backupsInTheFuture, Disks.Snapshots.Count);
+
+        Cluster.Time.AdjustTime(today);
+        ChangeLeader();
+        Run(1);
+
+        Assert.Equal(first, Assert.Single(Cluster.Store.Read(BackupSchedules.All)).NextAt.ToDateTimeOffset());
     }
 
     [Theory]

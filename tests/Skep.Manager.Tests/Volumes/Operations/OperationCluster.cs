@@ -35,6 +35,12 @@ public abstract class OperationCluster : VolumeCluster
 
     private protected SimulatedDisks Disks { get; }
 
+    /// <summary>Starts further loops on each new leader.</summary>
+    protected Action? OnLeaderChange { get; set; }
+
+    /// <summary>Runs in each tick, before the tasks write.</summary>
+    protected Action? OnTick { get; set; }
+
     /// <summary>The number of writes to each volume.</summary>
     protected Dictionary<string, long> Written { get; } = [];
 
@@ -52,6 +58,7 @@ public abstract class OperationCluster : VolumeCluster
             Cluster.Time,
             NullLogger<VolumeOperator>.Instance);
         Cluster.StartManager();
+        OnLeaderChange?.Invoke();
     }
 
     /// <summary>Starts the service db on n1, and lets it write.</summary>
@@ -126,6 +133,7 @@ public abstract class OperationCluster : VolumeCluster
             }
             _continuations.Run(() => _leader.StepAsync(triggers: true, CancellationToken.None)).GetAwaiter().GetResult();
             Cluster.Run(0.1);
+            OnTick?.Invoke();
             Write();
         }
     }

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Skep.Manager.VolumeOperations;
+using Skep.Specs;
 using Skep.V1;
 using StepAction = Skep.V1.VolumeStep.Types.Action;
 
@@ -13,6 +14,8 @@ internal sealed class SimulatedDisks(TimeProvider time)
 
     public Dictionary<(string Node, string Volume), long> Data { get; } = [];
 
+    public Dictionary<(string Node, string Volume), VolumeIdentity> Identities { get; } = [];
+
     /// <summary>The contents of the verified snapshots; -1 for one whose volume changed while it was read.</summary>
     public List<long> Snapshots { get; } = [];
 
@@ -20,12 +23,16 @@ internal sealed class SimulatedDisks(TimeProvider time)
     public Func<StepAction, CancellationToken, Task> BeforeStep { get; set; } = static (_, _) => Task.CompletedTask;
 
     public IVolumeSession Open(string node, VolumeSessionRequest request) =>
-        _latest[(node, request.Volume)] = new(this, (node, request.Volume), request.OperationId, time);
+        _latest[(node, request.Volume)] = new(this, (node, request.Volume), request, time);
 
-    private sealed class Session(SimulatedDisks disks, (string Node, string Volume) key, string operation, TimeProvider time)
+    private sealed class Session(SimulatedDisks disks, (string Node, string Volume) key, VolumeSessionRequest request, TimeProvider time)
         : IVolumeSession
     {
         private long _staged;
+
+        private string Operation => request.OperationId;
+
+        private bool HasExpectedData => request.Identity is null || disks.Identities.GetValueOrDefault(key).Satisfies(request.Identity);
 
         private long Content => disks.Data.GetValueOrDefault(key);
 
@@ -60,14 +67,19 @@ internal sealed class SimulatedDisks(TimeProvider time)
         {
             switch (step.Action)
             {
+                case StepAction.Measure or StepAction.BackUp when !HasExpectedData:
+                    throw new IOException("it does not have the data that it had");
+                case StepAction.Mark:
+                    disks.Identities[key] = step.Identity;
+                    break;
                 case StepAction.Claim:
-                    (disks._claims[key], disks.Data[key]) = Content == 0 ? (operation, 0) : throw new IOException("it already has data");
+                    (disks._claims[key], disks.Data[key]) = Content == 0 ? (Operation, 0) : throw new IOException("it already has data");
                     break;
                 case StepAction.Activate:
                     disks._claims.Remove(key);
                     (disks.Data[(key.Node, step.ReplacedVolume)], disks.Data[key]) = (Content, _staged);
                     break;
-                case StepAction.Discard when disks._claims.GetValueOrDefault(key) == operation:
+                case StepAction.Discard when disks._claims.GetValueOrDefault(key) == Operation:
                     disks.Data.Remove(key);
                     break;
                 case StepAction.BackUp:

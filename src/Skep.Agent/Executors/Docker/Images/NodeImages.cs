@@ -116,7 +116,7 @@ internal sealed class NodeImages : IDisposable
         _removing.Dispose();
     }
 
-    private async Task<bool> HasAsync(string image, CancellationToken ct)
+    public async Task<bool> HasAsync(string image, CancellationToken ct)
     {
         try
         {

@@ -1,0 +1,65 @@
+using System.Text.Json.Nodes;
+using Skep.Specs;
+using Skep.Storage;
+using Skep.V1;
+
+namespace Skep.Agent.Executors.Docker;
+
+/// <summary>A volume as the engine describes it.</summary>
+internal sealed class EngineVolume(JsonNode json)
+{
+    private const int AnonymousNameLength = 64;
+    private const int MaxErrorChars = 200;
+
+    // Tells the directories of this machine from those of a clone, which has the same inodes.
+    private static readonly string BootId = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
+
+    public string Name => Field("Name");
+
+    public bool IsAnonymous => Name.Length == AnonymousNameLength && Name.All(char.IsAsciiHexDigitLower);
+
+    /// <summary>Whether its data is on this node alone.</summary>
+    public bool IsLocal => NamedVolumes.IsLocal(Field("Driver"), Option("type"));
+
+    /// <summary>The directory with its data; null if the engine mounts that from a device while a container uses it.</summary>
+    public string? DataDirectory
+    {
+        get
+        {
+            if (Option("device") is not { Length: > 0 } device)
+            {
+                return Mountpoint;
+            }
+            bool isBind = (Option("o") ?? "").Split(',').Any(static option => option is "bind" or "rbind");
+            return isBind ? device : null;
+        }
+    }
+
+    public IdentityFile IdentityFile => new(Path.GetDirectoryName(Mountpoint) ?? "", DataDirectory);
+
+    private string Mountpoint => Field("Mountpoint");
+
+    /// <summary>Reads the volume's state from the disk.</summary>
+    public DiskVolume Inspect()
+    {
+        if (!IsLocal)
+        {
+            return new() { Name = Name, Exists = true, IsRemote = true };
+        }
+        try
+        {
+            DiskVolume volume = IdentityFile.Inspect();
+            (volume.Name, volume.DirectoryKey) = (Name, $"{BootId}:{volume.DirectoryKey}");
+            return volume;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // What cannot be read must not pass for empty.
+            return new() { Name = Name, Exists = true, HasData = true, Error = string.Concat(e.Message.Take(MaxErrorChars)) };
+        }
+    }
+
+    private string Field(string key) => (string?)json[key] ?? "";
+
+    private string? Option(string name) => (string?)(json["Options"] as JsonObject)?[name];
+}

@@ -1,0 +1,164 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Threading.Channels;
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Skep.Agent.Channels;
+using Skep.Agent.Executors;
+using Skep.Identity.Joining;
+using Skep.Specs;
+using Skep.V1;
+
+namespace Skep.Agent.Volumes;
+
+/// <summary>
+/// Tells the leader what is on the node's disk, and writes the identities that it assigns. The leader decides what follows from a
+/// report, because only it knows what should be there.
+/// </summary>
+/// <param name="volumes">Null if the node has no engine.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore never creates a wait handle.")]
+internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions sessions, TimeProvider time, ILogger logger)
+{
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
+
+    // One report at a time, so that the leader does not take an older view of the disk for the newer.
+    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly HashSet<string> _unwritable = new(StringComparer.Ordinal);
+
+    /// <summary>Reports all volumes for as long as a session lasts: at its start, after the engine's events, and periodically.</summary>
+    public async Task RunAsync(CallInvoker calls, CancellationToken ct)
+    {
+        var changes = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+        await (volumes is null
+            ? Task.Delay(Timeout.Infinite, ct)
+            : Task.WhenAll(ReportChangesAsync(calls, changes.Reader, ct), WatchAsync(changes.Writer, ct)));
+    }
+
+    /// <summary>Has the leader check a task's volumes before its container is created or started.</summary>
+    /// <returns>Why the task must wait; null if it may continue.</returns>
+    public async Task<string?> WhyWaitAsync(SwarmTask task, bool isStarting, CancellationToken ct)
+    {
+        List<string> names = NamedVolumes.MountedBy(task);
+        if (volumes is null || names.Count == 0)
+        {
+            return null;
+        }
+        try
+        {
+            SessionChannel session = await sessions.CurrentAsync(ct).WaitAsync(CallTimeout, time, ct);
+            string reason = await ReportAsync(session.Calls, InspectAsync, ct);
+            return reason.Length > 0 ? reason : null;
+        }
+        catch (RpcException e) when (IsUnsupported(e))
+        {
+            return null;
+        }
+        catch (Exception e) when (e is RpcException or TimeoutException or TaskTemporaryException or ObjectDisposedException)
+        {
+            ct.ThrowIfCancellationRequested();
+            return $"waiting for the check of its volumes: {(e as RpcException)?.Status.Detail ?? e.Message}";
+        }
+
+        async Task<VolumeReport> InspectAsync()
+        {
+            var report = new VolumeReport { TaskId = task.Id, IsStarting = isStarting };
+            foreach (string name in names)
+            {
+                report.Volumes.Add(await volumes.InspectAsync(name, ct));
+            }
+            return report;
+        }
+    }
+
+    // A Docker Engine, or a manager of an earlier release, which denies the methods that it does not know.
+    private static bool IsUnsupported(RpcException e) =>
+        e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied && !RemovedNode.IsRefusal(e.Status.Detail);
+
+    private async Task ReportChangesAsync(CallInvoker calls, ChannelReader<bool> changes, CancellationToken ct)
+    {
+        while (true)
+        {
+            TimeSpan interval = MaxInterval;
+            try
+            {
+                await ReportAsync(calls, () => volumes!.ListAsync(ct), ct);
+            }
+            catch (Exception e) when (!ct.IsCancellationRequested)
+            {
+                // The session reports problems with the manager, and the node's health those with the engine.
+                VolumeLog.NotReported(logger, e.Message);
+                interval = e is RpcException refusal && !IsUnsupported(refusal) ? RetryInterval : MaxInterval;
+            }
+            await Task.Delay(MinInterval, time, ct);
+            using var timer = new CancellationTokenSource(interval, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
+            await ((Task)changes.ReadAsync(either.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ct.ThrowIfCancellationRequested();
+        }
+    }
+
+    private async Task WatchAsync(ChannelWriter<bool> changes, CancellationToken ct)
+    {
+        while (true)
+        {
+            try
+            {
+                await volumes!.WatchAsync(() => changes.TryWrite(true), ct);
+            }
+            catch (Exception e) when (!ct.IsCancellationRequested)
+            {
+                VolumeLog.EventsLost(logger, e.Message);
+            }
+            await Task.Delay(RetryInterval, time, ct);
+        }
+    }
+
+    // Returns the leader's reason to wait. An identity counts only once the leader has seen it on the disk, so a second report follows.
+    private async Task<string> ReportAsync(CallInvoker calls, Func<Task<VolumeReport>> inspect, CancellationToken ct)
+    {
+        await _turn.WaitAsync(ct);
+        try
+        {
+            VolumeInstructions instructions = await SendAsync();
+            bool hasMarked = false;
+            foreach (VolumeMark mark in instructions.Marks)
+            {
+                hasMarked |= await TryMarkAsync(mark, ct);
+            }
+            return (hasMarked ? await SendAsync() : instructions).WaitReason;
+        }
+        finally
+        {
+            _turn.Release();
+        }
+
+        async Task<VolumeInstructions> SendAsync()
+        {
+            VolumeReport report = await inspect();
+            return await new V1.Volumes.VolumesClient(calls)
+                .ReportAsync(report, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: ct);
+        }
+    }
+
+    // A full disk, or a daemon without root, must not keep a task from starting.
+    private async Task<bool> TryMarkAsync(VolumeMark mark, CancellationToken ct)
+    {
+        try
+        {
+            await volumes!.MarkAsync(mark.Volume, mark.Identity, ct);
+            _unwritable.Remove(mark.Volume);
+            return true;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            bool isFirstFailure = _unwritable.Add(mark.Volume);
+            if (isFirstFailure)
+            {
+                VolumeLog.NotMarked(logger, mark.Volume, e.Message);
+            }
+            return false;
+        }
+    }
+}

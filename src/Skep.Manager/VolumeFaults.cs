@@ -1,0 +1,83 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Scheduling;
+using Skep.Store;
+using Skep.V1;
+using Fault = Skep.V1.StoredVolumeCopy.Types.Fault;
+
+namespace Skep.Manager;
+
+/// <summary>What is wrong with the data of pinned volumes, for tasks, <c>why</c>, the status, incidents and refusals. Pure.</summary>
+internal static class VolumeFaults
+{
+    /// <summary>The faults of all volumes.</summary>
+    public static List<(string Volume, VolumeWait Fault)> All(IStoreView view) =>
+    [
+        .. from stored in StoredVolumes.Kind.All(view)
+           let fault = Of(view, stored.Value)
+           where fault is not null
+           orderby stored.Value.Name
+           select (stored.Value.Name, fault),
+    ];
+
+    /// <summary>The fault of a volume's pinned copy, or null.</summary>
+    public static VolumeWait? Of(IStoreView view, StoredVolume? volume) =>
+        volume?.Copies.FirstOrDefault(IsFaulty) is { } copy ? Explain(volume.Name, copy, view.Get<Node>(copy.NodeId)) : null;
+
+    /// <summary>The fault that keeps a task from starting on its node, or null.</summary>
+    public static VolumeWait? Of(IStoreView view, SwarmTask task)
+    {
+        if (!LocalVolumes.MountsAny(task.Spec) || view.Get<Service>(task.ServiceId) is not { } service || !LocalVolumes.CanTie(service))
+        {
+            return null;
+        }
+        IEnumerable<VolumeWait> faults =
+            from name in LocalVolumes.MountedBy(task)
+            let copy = StoredVolumes.Find(view, name)?.CopyOn(task.NodeId)
+            where copy is not null && IsFaulty(copy)
+            select Explain(name, copy, view.Get<Node>(task.NodeId));
+        return faults.FirstOrDefault();
+    }
+
+    /// <summary>The fault of a copy in one word; empty if it has none.</summary>
+    public static string NameOf(StoredVolumeCopy copy) => !IsFaulty(copy) ? "" : copy.Fault switch
+    {
+        Fault.Missing => "missing",
+        Fault.Outdated => "outdated",
+        Fault.ForeignWriter => "busy",
+        _ => "replaced",
+    };
+
+    /// <summary>Null if the copy has no fault.</summary>
+    public static VolumeWait? Explain(string volume, StoredVolumeCopy copy, Node? node)
+    {
+        string name = node is null ? copy.NodeName : UserText.Short(ObjectNames.Of(node));
+        string detail = string.Concat(copy.FaultDetail.Select(static c => char.IsControl(c) ? ' ' : c));
+        string restore = $"To restore a backup: swarmctl volume restore {volume} --replace";
+        string accept = $"To continue with this data: swarmctl volume release {volume} --to {name}";
+        return copy.Fault switch
+        {
+            Fault.None => null,
+            Fault.Missing => new(
+                $"the data of volume {volume} is missing on node {name}",
+                $"If its disk is not mounted, mount it and restart the engine, and the tasks continue. {restore}. "
+                + $"To start with an empty volume: swarmctl volume release {volume}"),
+            Fault.Outdated when detail.Length > 0 => new(
+                $"node {name} has an outdated copy of volume {volume}, which was superseded by the one on node {detail}",
+                $"Start swarmd on {detail}, and run swarmctl volume release {volume} --to {detail} if the tasks do not follow. "
+                + $"{restore}. {accept}"),
+            Fault.Outdated => new($"node {name} has an outdated copy of volume {volume}", $"{restore}. {accept}"),
+            Fault.ForeignWriter => new(
+                $"container {detail} on node {name}, which is not a task, is writing to volume {volume}",
+                "Stop that container, for example with docker compose down, and the tasks start"),
+            _ when detail.Length > 0 => new(
+                $"node {name} cannot read volume {volume}: {detail}",
+                $"Mount its disk, or give swarmd access to the engine's directory. {accept}"),
+            _ => new(
+                $"volume {volume} on node {name} has other data than before, because it was deleted and created again",
+                $"If its disk is not mounted, mount it and restart the engine. {restore}. {accept}"),
+        };
+    }
+
+    private static bool IsFaulty(StoredVolumeCopy copy) => copy is { Released: false, Fault: not Fault.None };
+}

@@ -1,0 +1,162 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.Logging;
+using Skep.Api;
+using Skep.Manager.Orchestration;
+using Skep.Scheduling;
+using Skep.Specs;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.Volumes;
+
+/// <summary>Stores what nodes report of their disks, applies <see cref="CopyReview"/>, and decides whether a task may start.</summary>
+internal sealed partial class VolumeChecker(ClusterStore store, TimeProvider time, ILogger logger)
+{
+    private const int MaxReportBytes = 1024 * 1024;
+    private const int MaxTextChars = 256;
+
+    /// <exception cref="StoreException">This manager does not lead.</exception>
+    public async Task<VolumeInstructions> ReportAsync(string nodeId, VolumeReport report, CancellationToken ct)
+    {
+        Validate(report);
+
+        // An empty transaction fails unless this manager leads, and waits for the commit that has assigned the task.
+        await store.UpdateAsync(static _ => { }, ct);
+        Node node = store.Read(view => view.Get<Node>(nodeId)) ?? throw Refusal.NotFound($"node {nodeId} not found");
+        if (report.TaskId.Length > 0)
+        {
+            await ReviewAsync(node, report.Volumes, ct);
+            return store.Read(view => Instruct(view, node, report));
+        }
+        await ReviewAsync(node, [.. report.Volumes, .. store.Read(view => FindAbsent(view, nodeId, report))], ct);
+        if (!report.Equals(store.Read(view => StoredVolumes.Inventories.Find(view, nodeId))))
+        {
+            await store.UpdateAsync(tx => PutInventory(tx, nodeId, report), ct);
+        }
+        return store.Read(view => Instruct(view, node, report));
+    }
+
+    // Changes the records that disagree with a node's disk.
+    private async Task ReviewAsync(Node node, IEnumerable<DiskVolume> disks, CancellationToken ct)
+    {
+        var now = time.GetUtcNow().ToTimestamp();
+        HashSet<string> started = store.Read(view => view.TasksByNode(node.Id)
+            .Where(static task => task.Observed() is TaskState.Running or TaskState.Complete or TaskState.Failed)
+            .SelectMany(LocalVolumes.MountedBy).ToHashSet());
+        List<(StoredVolume Before, StoredVolume After)> written = [];
+        await store.BatchAsync(
+            disks.Where(disk => store.Read(view => Review(view, disk)) is not null).ToList(),
+            (tx, disk) =>
+            {
+                if (Review(tx, disk) is { } change)
+                {
+                    StoredVolumes.Put(tx, change.After);
+                    written.Add(change);
+                }
+            },
+            ct);
+        written.ForEach(change => Log(node, change.Before, change.After));
+
+        (StoredVolume Before, StoredVolume After)? Review(IStoreView view, DiskVolume disk)
+        {
+            if (StoredVolumes.Find(view, disk.Name) is not { } before)
+            {
+                return null;
+            }
+            StoredVolume after = new CopyReview(node, disk).Apply(before, started.Contains(disk.Name), Ids.New(), now);
+            return ReferenceEquals(after, before) ? null : (before, after);
+        }
+    }
+
+    private static void Validate(VolumeReport report)
+    {
+        if (report.Volumes.Count > NamedVolumes.MaxReported || report.CalculateSize() > MaxReportBytes)
+        {
+            throw Refusal.Invalid($"a report may have {NamedVolumes.MaxReported} volumes and {MaxReportBytes} bytes at most");
+        }
+        if (!report.Volumes.All(IsValid))
+        {
+            throw Refusal.Invalid($"a volume's report has an invalid identity, or a text of more than {MaxTextChars} characters");
+        }
+
+        static bool IsValid(DiskVolume disk) =>
+            disk.Identity is null or { Generation: < long.MaxValue, Id.Length: <= Ids.Length, SupersededBy.Length: <= MaxTextChars }
+            && disk is { ForeignWriter.Length: <= MaxTextChars, Error.Length: <= MaxTextChars };
+    }
+
+    // The volumes that the node had before, or that its tasks mount. Looking at all records would not scale with the nodes.
+    private static List<DiskVolume> FindAbsent(IStoreView view, string nodeId, VolumeReport report)
+    {
+        if (report.IsTruncated)
+        {
+            return [];
+        }
+        IEnumerable<string> expected = (StoredVolumes.Inventories.Find(view, nodeId)?.Volumes ?? []).Select(static disk => disk.Name)
+            .Concat(view.TasksByNode(nodeId).SelectMany(LocalVolumes.MountedBy));
+        return [.. expected.Except(report.Volumes.Select(static disk => disk.Name)).Select(static name => new DiskVolume { Name = name })];
+    }
+
+    private static void PutInventory(WriteTransaction tx, string nodeId, VolumeReport report)
+    {
+        if (tx.Get<Node>(nodeId) is not null)
+        {
+            StoredVolumes.Inventories.Put(tx, nodeId, report);
+        }
+    }
+
+    private static VolumeInstructions Instruct(IStoreView view, Node node, VolumeReport report)
+    {
+        var instructions = new VolumeInstructions { WaitReason = report.TaskId.Length > 0 ? WhyWait(view, node, report) ?? "" : "" };
+        foreach (DiskVolume disk in report.Volumes)
+        {
+            if (StoredVolumes.Find(view, disk.Name) is { } volume && new CopyReview(node, disk).FindMark(volume) is { } identity)
+            {
+                instructions.Marks.Add(new VolumeMark { Volume = disk.Name, Identity = identity });
+            }
+        }
+        return instructions;
+    }
+
+    private static string? WhyWait(IStoreView view, Node node, VolumeReport report)
+    {
+        if (view.Get<SwarmTask>(report.TaskId) is not { } task || task.NodeId != node.Id)
+        {
+            return "waiting for its removal, because the managers do not know it";
+        }
+
+        // The successors of an operation are prepared before their data is there.
+        bool isInOperation = LocalVolumes.MountedBy(task).Any(name => StoredVolumes.Find(view, name)?.Hold?.OperationId.Length > 0);
+        if (isInOperation && !report.IsStarting)
+        {
+            return null;
+        }
+        if (VolumeFaults.Of(view, task) is { } fault)
+        {
+            return $"waiting, because {fault.Summary}";
+        }
+        return VolumeHolds.IsLeftBehind(view, task) ? "waiting for its replacement, because its volume has left this node" : null;
+    }
+
+    private void Log(Node node, StoredVolume before, StoredVolume after)
+    {
+        (StoredVolumeCopy? old, StoredVolumeCopy copy) = (before.CopyOn(node.Id), after.CopyOn(node.Id)!);
+        if (old is null or { Released: true })
+        {
+            LogNewer(logger, after.Name, copy.NodeName);
+        }
+        else if (copy.Fault != old.Fault && VolumeFaults.Explain(after.Name, copy, node) is { } fault)
+        {
+            LogFault(logger, fault.Summary, fault.Advice);
+        }
+    }
+
+    [LoggerMessage(EventId = 1125, Level = LogLevel.Error, Message = "No task starts, because {Reason}. {Advice}")]
+    private static partial void LogFault(ILogger logger, string reason, string advice);
+
+    [LoggerMessage(
+        EventId = 1126,
+        Level = LogLevel.Warning,
+        Message = "Node {Node} has a newer copy of volume {Volume} than the restored cluster knew; its tasks continue there")]
+    private static partial void LogNewer(ILogger logger, string volume, string node);
+}

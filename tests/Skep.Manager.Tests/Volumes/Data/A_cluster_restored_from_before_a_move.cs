@@ -1,0 +1,69 @@
+using Docker.Swarmkit.V1;
+
+namespace Skep.Manager.Tests.Volumes;
+
+public sealed class A_cluster_restored_from_before_a_move : CheckedCluster
+{
+    [Fact]
+    public async Task Continues_on_the_newer_copy()
+    {
+        RestoreCluster(BackUpAndMove());
+
+        AssertWritesOn("n2");
+        Assert.Equal(["n2 db", "n1 released"], await CopiesAsync());
+    }
+
+    [Fact]
+    public void Waits_for_the_node_of_the_newer_copy_and_names_it()
+    {
+        RestoreCluster(BackUpAndMove());
+        Cluster.Set("n2", NodeStatus.Types.State.Down);
+        Run(30);
+
+        Assert.Empty(Writers);
+        Assert.StartsWith("node n1 has an outdated copy of volume data, which was superseded by the one on node n2", Problems[0]);
+
+        Cluster.Set("n2", NodeStatus.Types.State.Ready);
+        AssertWritesOn("n2");
+    }
+
+    [Fact]
+    public async Task Returns_to_the_old_copy_only_on_request_and_then_stays_there()
+    {
+        RestoreCluster(BackUpAndMove());
+        Cluster.Set("n2", NodeStatus.Types.State.Down);
+        Run(5);
+        Written[Data] = Disks.Data[("n1", Data)];
+
+        await ReleaseAsync(to: "n1");
+        Cluster.Set("n2", NodeStatus.Types.State.Ready);
+
+        AssertWritesOn("n1");
+    }
+
+    [Fact]
+    public void Finds_the_newer_copy_although_release_0_3_0_has_made_the_backup()
+    {
+        AgentsCheck = false;
+        string task = StartDatabase();
+        Snapshot backup = BackUpCluster();
+        AgentsCheck = true;
+        Run(2);
+        Assert.Equal(task, Assert.Single(Writers).Id);
+        Assert.NotNull(Disks.Identities[("n1", Data)]);
+        Finish(Move());
+
+        RestoreCluster(backup);
+
+        AssertWritesOn("n2");
+    }
+
+    private Snapshot BackUpAndMove()
+    {
+        StartDatabase();
+        Snapshot backup = BackUpCluster();
+        Assert.Empty(Finish(Move()));
+        AssertWritesOn("n2");
+        return backup;
+    }
+}

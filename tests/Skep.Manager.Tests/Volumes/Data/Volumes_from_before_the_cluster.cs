@@ -1,0 +1,122 @@
+using Skep.Manager.Tests.Stacks;
+using Skep.V1;
+
+namespace Skep.Manager.Tests.Volumes;
+
+/// <summary>A project moves in from Compose. The scheduler would choose n1 for a task that may run anywhere.</summary>
+public sealed class Volumes_from_before_the_cluster : CheckedCluster
+{
+    [Fact]
+    public void Are_adopted_by_a_stack()
+    {
+        Leave("n3", 7);
+
+        PlannedVolume planned = Assert.Single(StartDeployment(Database("db")).Plan.Volumes);
+
+        Assert.Equal((true, "n3"), (planned.Adopted, Assert.Single(planned.Nodes)));
+        AssertWritesOn("n3");
+    }
+
+    [Fact]
+    public void Are_adopted_by_a_service_which_waits_if_their_node_is_down()
+    {
+        Leave("n3", 7);
+        Cluster.Set("n3", Docker.Swarmkit.V1.NodeStatus.Types.State.Down);
+
+        Create();
+        Run(10);
+
+        Assert.Empty(Writers);
+        Cluster.Set("n3", Docker.Swarmkit.V1.NodeStatus.Types.State.Ready);
+        AssertWritesOn("n3");
+    }
+
+    [Fact]
+    public async Task On_several_nodes_are_an_error_in_a_plan_until_one_is_chosen()
+    {
+        Leave("n2", 3);
+        Leave("n3", 7);
+
+        Assert.Equal(
+            "volume data has different data on the nodes n2, n3: choose one with swarmctl volume release data --to NODE",
+            Assert.Single(StartDeployment(Database("db")).Plan.AllErrors()));
+
+        await ReleaseAsync(to: "n3");
+        Deploy(Database("db"));
+        AssertWritesOn("n3");
+    }
+
+    [Fact]
+    public async Task On_several_nodes_keep_a_service_waiting_until_one_is_chosen()
+    {
+        Leave("n2", 3);
+        Leave("n3", 7);
+
+        Create();
+        Run(10);
+
+        Assert.Empty(Writers);
+        Assert.Contains(Why().Reasons, static r => r.Summary.EndsWith("different data on the nodes n2, n3", StringComparison.Ordinal));
+        await ReleaseAsync(to: "n3");
+        AssertWritesOn("n3");
+    }
+
+    [Fact]
+    public void Get_no_second_writer_while_their_container_runs()
+    {
+        ForeignWriters[("n3", Data)] = "old-db-1";
+        Leave("n3", 7);
+        Assert.StartsWith(
+            "container \"old-db-1\" on node n3 is writing to volume data", Assert.Single(StartDeployment(Database("db")).Plan.AllErrors()));
+
+        Create();
+        Run(10);
+
+        Assert.Empty(Writers);
+        Assert.StartsWith("container old-db-1 on node n3, which is not a task, is writing", Assert.Single(Problems));
+        ForeignWriters.Clear();
+        AssertWritesOn("n3");
+    }
+
+    [Fact]
+    public void May_be_shared_with_a_container_once_they_are_in_use()
+    {
+        StartDatabase();
+        Run(2);
+        ForeignWriters[("n1", Data)] = "inspector";
+
+        EndTasks(static _ => true);
+
+        AssertWritesOn("n1");
+    }
+
+    [Fact]
+    public void Must_exist_if_they_are_external_and_then_count_even_if_they_are_empty()
+    {
+        Run(2);
+        Assert.StartsWith(
+            "the external volume data exists on no node",
+            Assert.Single(StartDeployment(Database("db", isExternal: true)).Plan.AllErrors()));
+
+        Leave("n3", 0);
+        Deploy(Database("db", isExternal: true));
+
+        AssertWritesOn("n3");
+    }
+
+    [Fact]
+    public void Do_not_pin_a_new_volume_if_they_are_empty()
+    {
+        Leave("n3", 0);
+
+        Deploy(Database("db"));
+
+        AssertWritesOn("n1");
+    }
+
+    private void Leave(string node, long writes)
+    {
+        Disks.Data[(node, Data)] = Written[Data] = writes;
+        Run(2);
+    }
+}

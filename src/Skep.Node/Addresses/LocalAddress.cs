@@ -57,7 +57,7 @@ internal static class LocalAddress
 
     private static InterfaceAddress[] OfThisMachine() =>
     [
-        .. from nic in NetworkInterface.GetAllNetworkInterfaces()
+        .. from nic in MachineInterfaces.List()
            where nic.OperationalStatus == OperationalStatus.Up && nic.NetworkInterfaceType != NetworkInterfaceType.Loopback
                && !LinkNames.IsSkeps(nic.Name)
            from unicast in nic.GetIPProperties().UnicastAddresses

@@ -196,7 +196,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         catch (Exception e)
         {
             // Failure already reports the error; continue stopping.
-            LogEnded(_logger, e.Message);
+            LogEnded(_logger, e, e.Message);
         }
         await _executor.DisposeAsync();
         _claim.Dispose();
@@ -340,7 +340,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
     private static partial void LogDataPathNotRecorded(ILogger logger, string reason);
 
     [LoggerMessage(EventId = 2111, Level = LogLevel.Error, Message = "Agent stopped: {Reason}")]
-    private static partial void LogEnded(ILogger logger, string reason);
+    private static partial void LogEnded(ILogger logger, Exception e, string reason);
 
     [LoggerMessage(EventId = 7223, Level = LogLevel.Warning, Message = "Failed to remove the data path's links and rules: {Reason}")]
     private static partial void LogDataPathKept(ILogger logger, string reason);

@@ -1,5 +1,5 @@
-using System.Net.NetworkInformation;
 using Skep.Networking.Model;
+using Skep.Node.Addresses;
 
 namespace Skep.Node.DataPaths;
 
@@ -13,7 +13,7 @@ internal sealed class DataPathClaim(NodeOptions options, string engineSocket) : 
     /// <exception cref="IOException">The record cannot be read.</exception>
     public DataPathState? Resume() =>
         options.DataPathAddress != DataPathFlags.None && DataPathOwnership.Recorded(options.StateDirectory) is { } state
-        && NetworkInterface.GetAllNetworkInterfaces().Any(static link => link.Name == Reserved.TransitLink)
+        && MachineInterfaces.List().Any(static link => link.Name == Reserved.TransitLink)
         && (_lock = DataPathLock.TryTake(options.StateDirectory)) is not null ? state : null;
 
     /// <summary>Checks the machine and takes the lock; returns why that is not possible, or null.</summary>

@@ -1,8 +1,8 @@
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Text.Json;
 using Skep.Linux;
 using Skep.Networking.Model;
+using Skep.Node.Addresses;
 
 namespace Skep.Node.DataPaths;
 
@@ -35,7 +35,7 @@ internal static class DataPathNeedsProbe
         }
 
         // Tunnels from before a restart keep the port.
-        bool hasTunnels = NetworkInterface.GetAllNetworkInterfaces().Any(static link =>
+        bool hasTunnels = MachineInterfaces.List().Any(static link =>
             link.Name == Reserved.TransitLink || link.Name.StartsWith(Reserved.TunnelPrefix, StringComparison.Ordinal));
         Task<int?> swarmPort = hasTunnels ? Task.FromResult<int?>(null) : EngineSwarmPortAsync(engineSocket, ct);
         List<string> missing = [];

@@ -115,7 +115,7 @@ internal static class DataPathProbe
         ];
         return
         [
-            .. from link in NetworkInterface.GetAllNetworkInterfaces()
+            .. from link in MachineInterfaces.List()
                where !LinkNames.IsSkeps(link.Name)
                let properties = link.GetIPProperties()
                let addresses = properties.UnicastAddresses.Select(static unicast => unicast.Address)

@@ -105,7 +105,7 @@ internal sealed partial class GossipRelay(
     }
 
     private static HashSet<IPAddress> AddressesOfThisMachine() =>
-        [.. NetworkInterface.GetAllNetworkInterfaces().Where(static i => !Addresses.LinkNames.IsSkeps(i.Name))
+        [.. Addresses.MachineInterfaces.List().Where(static i => !Addresses.LinkNames.IsSkeps(i.Name))
             .SelectMany(static i => i.GetIPProperties().UnicastAddresses).Select(static a => a.Address)];
 
     [LoggerMessage(

@@ -54,7 +54,7 @@ internal static class MachineAddresses
     private static IEnumerable<NetworkInterface> Devices() => OfHost().Where(IsUsual);
 
     private static IEnumerable<NetworkInterface> OfHost() =>
-        NetworkInterface.GetAllNetworkInterfaces().Where(static device => !LinkNames.IsSkeps(device.Name));
+        MachineInterfaces.List().Where(static device => !LinkNames.IsSkeps(device.Name));
 
     private static bool IsUsual(NetworkInterface device) =>
         device.OperationalStatus == OperationalStatus.Up && device.NetworkInterfaceType != NetworkInterfaceType.Loopback;

@@ -36,15 +36,23 @@ public sealed class HTTP_clients(SharedCluster fixture) : ClusterTest(fixture)
     public async Task Log_in_to_the_REST_API_and_see_only_their_teams_services()
     {
         string password = (await Cluster.OkAsync("user", "add", "ann", "--for", "console")).Trim();
-        await Cluster.OkAsync("user", "role", "ann", "viewer", "--label", "team=shop");
-        await Cluster.CreateAsync("ours", "true", "--replicas", "0", "--label", "team=shop");
-        await Cluster.CreateAsync("theirs", "true", "--replicas", "0", "--label", "team=bank");
+        try
+        {
+            await Cluster.OkAsync("user", "role", "ann", "viewer", "--label", "team=shop");
+            await Cluster.CreateAsync("ours", "true", "--replicas", "0", "--label", "team=shop");
+            await Cluster.CreateAsync("theirs", "true", "--replicas", "0", "--label", "team=bank");
 
-        Assert.Equal("Unauthenticated", (string?)(await CallAsync("Control/ListServices", new { }))["code"]);
-        string? token = (string?)(await CallAsync("Logins/LogIn", new { name = "ann", password }))["token"];
+            Assert.Equal("Unauthenticated", (string?)(await CallAsync("Control/ListServices", new { }))["code"]);
+            string? token = (string?)(await CallAsync("Logins/LogIn", new { name = "ann", password }))["token"];
 
-        JsonArray services = (await CallAsync("Control/ListServices", new { }, token))["services"]!.AsArray();
-        Assert.Equal(["ours"], services.Select(static service => (string?)service!["spec"]!["annotations"]!["name"]));
+            JsonArray services = (await CallAsync("Control/ListServices", new { }, token))["services"]!.AsArray();
+            Assert.Equal(["ours"], services.Select(static row => (string?)row!["spec"]!["annotations"]!["name"]));
+        }
+        finally
+        {
+            // While such a user exists, the other tests would have to log in on the loopback.
+            await Cluster.OkAsync("user", "rm", "ann");
+        }
     }
 
     private static async Task<string?> RespondOnceAsync(TcpListener backend)

@@ -132,6 +132,34 @@ public sealed class The_name_of_a_stack : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Is_taken_in_every_letter_case()
+    {
+        await _store.UpdateAsync(static tx =>
+        {
+            Service service = tx.Get<Service>("hidden")!.Clone();
+            service.Spec.Annotations.Labels[StackLabels.Namespace] = "BANK";
+            tx.Update(service);
+        });
+
+        Assert.StartsWith("stack BANK belongs to another team", RefusalOf(AllOfB, "Stacks/Deploy"));
+        Assert.Null(RefusalOf(AllOfA, "Stacks/Deploy", team: "a"));
+    }
+
+    [Fact]
+    public async Task Stays_with_a_team_that_removes_its_last_service_beside_an_administrators()
+    {
+        await _store.UpdateAsync(static tx =>
+        {
+            tx.Remove<Service>("hidden");
+            tx.Create(new Service { Id = "monitor", Spec = new() { Annotations = InBank("monitor", "none") } });
+            tx.Create(new Network { Id = "own", Spec = new() { Annotations = InBank("own", "a") } });
+            PutDeployment(tx, "a");
+        });
+
+        Assert.Null(RefusalOf(AllOfA, "Stacks/Deploy", team: "a"));
+    }
+
+    [Fact]
     public async Task Is_not_opened_by_a_network_that_another_team_may_use()
     {
         await _store.UpdateAsync(

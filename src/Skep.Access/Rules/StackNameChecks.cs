@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Skep.Specs;
 using Skep.Specs.Stacks;
 using Skep.Store;
-using Skep.V1;
 
 namespace Skep.Access.Rules;
 
@@ -42,11 +41,19 @@ internal static class StackNameChecks
             return;
         }
         string[] labels = [.. caller.RequireSomewhere(permission), .. OperatedLabels(caller)];
-        StoredDeployment? latest = SharedKinds.Deployments.Find(caller.View, SharedKinds.KeyOfStack(stack));
-        if (!StackOwnership.Admits(caller.ObjectsByStack[stack], latest, labels))
+
+        // The names of objects ignore letter case, so a new stack BANK would take the names that the stack bank needs.
+        IEnumerable<string> spellings = caller.ObjectsByStack.Contains(stack)
+            ? [stack]
+            : caller.ObjectsByStack.Select(static members => members.Key).OfType<string>()
+                .Where(other => other.Equals(stack, StringComparison.OrdinalIgnoreCase)).Prepend(stack);
+        if (spellings.FirstOrDefault(name => !Admits(name)) is { } taken)
         {
-            throw Refusal.Denied(StackOwnership.RefusalFor(stack));
+            throw Refusal.Denied(StackOwnership.RefusalFor(taken));
         }
+
+        bool Admits(string name) => StackOwnership.Admits(
+            caller.ObjectsByStack[name], SharedKinds.Deployments.Find(caller.View, SharedKinds.KeyOfStack(name)), labels);
     }
 
     private static IEnumerable<string> OperatedLabels(Caller caller) =>

@@ -21,7 +21,9 @@ public static class StackOwnership
         var scope = new LabelScope(anyLabel);
         if (members.OfType<Service>().Any())
         {
-            return members.OfType<Service>().Any(IsCallers);
+            // A team may remove its only service in order to deploy it again.
+            bool hasDeployedLast = latest is not null && IsWithin(latest, anyLabel) && members.Any(IsCallers);
+            return hasDeployedLast || members.OfType<Service>().Any(IsCallers);
         }
         List<IStoreObject> networksAndConfigs = [.. members.Where(static member => member is not Secret)];
         if (latest is not null || networksAndConfigs.Count > 0)

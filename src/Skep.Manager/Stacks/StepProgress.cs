@@ -91,6 +91,10 @@ internal sealed record StepProgress(string Text)
             string what = view.IsJob ? "the job failed" : "a task failed and is not restarted";
             return Failed($"{what}: {EndingOf(ended.Task, cluster)}") with { HasGivenUp = true };
         }
+        if (view.Slots.FirstOrDefault(static s => s.State == SlotState.Differs) is { } differing)
+        {
+            return Failed($"task {ObjectNames.ServiceAndSlot(differing.Task)} differs from its spec: {differing.Task.Status.Err}");
+        }
         bool isComplete = (ulong)view.Slots.Count == view.Wanted && (view.Wanted > 0 || !view.IsGlobal);
         bool isHealthy = isComplete && view.Slots.All(IsDone) && !service.HasUnfinishedUpdate();
         TimeSpan monitor = view.IsJob ? TimeSpan.Zero : ServiceDefaults.TimeOf(service.Spec.Update?.Monitor, ServiceDefaults.UpdateMonitor);

@@ -25,6 +25,9 @@ public enum SlotState
 
     /// <summary>Its task is on a node that is down, and has no replacement.</summary>
     Lost,
+
+    /// <summary>Its task runs, but its container differs from its spec, and only a replacement repairs that.</summary>
+    Differs,
 }
 
 /// <summary>A slot of a service with its newest task.</summary>
@@ -99,7 +102,8 @@ public sealed class ProgressView
     /// <summary>The first slot whose task cannot start.</summary>
     public SlotProgress? Blocked => Slots.FirstOrDefault(IsBlocked);
 
-    private static bool IsBlocked(SlotProgress slot) => slot.State is SlotState.Unschedulable or SlotState.GivenUp or SlotState.Lost;
+    private static bool IsBlocked(SlotProgress slot) =>
+        slot.State is SlotState.Unschedulable or SlotState.GivenUp or SlotState.Lost or SlotState.Differs;
 
     // Null for a slot that the service has no more, after scaling down or because its node is down or does not match any more.
     private SlotProgress? SlotOf(string key, List<SwarmTask> tasks, ServiceSnapshot snapshot)
@@ -122,11 +126,15 @@ public sealed class ProgressView
         {
             return IsGlobal ? null : new(name, "lost (its node is down)", SlotState.Lost, task);
         }
-        SlotState progress = !snapshot.UpToDate.Contains(task.Id) ? SlotState.Waiting
-            : state == (IsJob ? TaskState.Complete : TaskState.Running) && (IsJob || task.DesiredState == TaskState.Running)
-            ? SlotState.Done
-            : state <= TaskState.Pending && why.Length > 0 ? SlotState.Unschedulable
-            : SlotState.Starting;
+        bool isAsDesired = IsJob ? state == TaskState.Complete : state == TaskState.Running && task.DesiredState == state;
+        SlotState progress = state switch
+        {
+            _ when !snapshot.UpToDate.Contains(task.Id) => SlotState.Waiting,
+            TaskState.Running when isAsDesired && TaskReplacement.IsAdvisedIn(why) => SlotState.Differs,
+            _ when isAsDesired => SlotState.Done,
+            <= TaskState.Pending when why.Length > 0 => SlotState.Unschedulable,
+            _ => SlotState.Starting,
+        };
         return new(name, progress == SlotState.Waiting ? text + ", to be replaced" : text, progress, task);
     }
 }

@@ -106,6 +106,7 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
         string what = blocked.State switch
         {
             SlotState.Unschedulable => "cannot be placed",
+            SlotState.Differs => "differ from their spec",
             SlotState.Lost => "are lost on nodes that are down",
             _ => "ended, and the restart policy does not allow another start",
         };

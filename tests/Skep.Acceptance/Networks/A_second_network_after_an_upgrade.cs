@@ -26,6 +26,8 @@ public sealed class A_second_network_after_an_upgrade
         await c.UntilPrintsAsync($"FAILED +tunnel .*{Report}", "network", "why", "web", $"db:{EchoServer.Port}");
         string why = await c.Skep.OkAsync("service", "why", "web");
         Assert.DoesNotMatch("; converged|node drain", why);
+        Said scaled = await c.Skep.CtlAsync("service", "scale", "web=1", "--detach=false");
+        Assert.Contains("1 of 1 tasks differ from their spec", scaled.Errors, StringComparison.Ordinal);
         Assert.Equal([web.Id], (await c.Skep.TasksAsync("web")).Select(static task => task.Id));
         Assert.True(Posix.Runs(web.ProcessId));
 
@@ -34,6 +36,13 @@ public sealed class A_second_network_after_an_upgrade
         LanTask replacement = (await c.TasksAsync("web", 1, task => task.Id != web.Id))[0];
         await replacement.Network.ReachesAsync(db.AddressOn("back"), EchoServer.Port, db);
         await c.UntilPrintsAsync("; converged", "service", "why", "web");
+
+        DockerEngine engine = c[2].Machine.Engine;
+        string container = replacement.Task.Status.Container.ContainerId;
+        string bridge = (await engine.GetAsync($"/containers/{container}/json"))
+            .GetProperty("NetworkSettings").GetProperty("Networks").EnumerateObject().First().Name;
+        Assert.Equal(200, await engine.SendAsync(HttpMethod.Post, $"/networks/{bridge}/disconnect", new { container }));
+        await c.UntilPrintsAsync("the container is not connected to it", "service", "why", "web");
     }
 
     private static async Task UpgradeAsync(LanNode node)

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Api;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Stacks;
 using Skep.Manager.Tests.Orchestration;
@@ -14,6 +15,21 @@ public sealed class A_deployment
     private readonly StackCluster _cluster = new();
 
     private LittleManager Manager => _cluster.Manager;
+
+    [Fact]
+    public void Fails_on_a_running_task_that_differs_from_its_spec_and_starts_nothing_that_needs_it()
+    {
+        var cluster = new StackCluster();
+        cluster.Succeed(Shop.Of(Shop.Service("db")));
+        SwarmTask task = cluster.Manager.Wanted(cluster.Service("db")!.Id)[0];
+        string error = $"network back: the container is not connected to it. {TaskReplacement.Advise(task)}";
+        cluster.Manager.Write(tx => tx.Update(new SwarmTask(task) { Status = { Err = error } }));
+
+        Deployment failed = cluster.Deploy(Shop.Of(Shop.Service("db"), Shop.Service("web").After("db")));
+
+        Assert.Equal(["Failed db", "Skipped web"], failed.States());
+        Assert.EndsWith("Replace the task: swarmctl service update shop_db --force", failed.Message);
+    }
 
     [Fact]
     public void Neither_runs_a_scheduled_job_nor_waits_for_it()

@@ -22,11 +22,17 @@ internal static class ContainerMismatch
             return null;
         }
 
+        if (container.State.Paused)
+        {
+            return "the container is paused, until docker unpause";
+        }
+
         // Not every engine lists tmpfs mounts, and they hold no data.
         IEnumerable<SpecMount> mounts = task.Spec.Container.Mounts.Where(static m => m.Type != SpecMount.Types.Type.Tmpfs);
         string?[] mismatches =
         [
             .. TaskNetwork.Overlays(task).Select(attachment => CompareAddresses(attachment, task, container)),
+            FindOtherOverlay(task, container),
             .. mounts.Select(mount => CompareMount(mount.Target, VolumeName(mount), mount.Readonly, container)),
             .. files.Select(file => CompareMount(file.Target!, volume: null, isReadOnly: true, container)),
         ];
@@ -59,6 +65,15 @@ internal static class ContainerMismatch
         }
 
         return null;
+    }
+
+    // The engine has given it an address that the managers may have given to another task or service.
+    private static string? FindOtherOverlay(SwarmTask task, ContainerInspectResponse container)
+    {
+        string? other = (container.NetworkSettings?.Networks?.Keys ?? [])
+            .Where(static name => name.StartsWith(Reserved.BridgePrefix, StringComparison.Ordinal))
+            .Except(TaskNetwork.Overlays(task).Select(static attachment => attachment.Network.Bridge)).FirstOrDefault();
+        return other is null ? null : $"the container is connected to {other}, an overlay network that its task does not have";
     }
 
     // The source of a bind mount is not compared: engines resolve its links, and the node replaces that of an engine's socket.

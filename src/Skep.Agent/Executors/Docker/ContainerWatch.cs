@@ -10,6 +10,7 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
 
     private readonly EventCounter _events = services.Events.Watch(taskId);
     private volatile Inspection? _seen;
+    private volatile string? _containerId;
 
     /// <summary>The check that first made the container unhealthy. Checks while it is stopped fail for other reasons.</summary>
     public FailedHealthCheck? FailedCheck { get; private set; }
@@ -27,6 +28,12 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
         catch (EngineException e) when (e.StatusCode == HttpStatusCode.NotFound)
         {
             // The container does not exist yet, or was removed.
+        }
+
+        if (container is { State.Running: true } && _containerId is null)
+        {
+            _containerId = container.ID;
+            services.Events.WatchNetworks(container.ID, _events);
         }
 
         FailedCheck ??= FailedHealthCheck.Of(container);
@@ -50,7 +57,7 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
     /// <summary>Makes the next call read the state again: the container was changed, and the event for it may still be in flight.</summary>
     public void Invalidate() => _seen = null;
 
-    public void Close() => services.Events.Forget(taskId);
+    public void Close() => services.Events.Forget(taskId, _containerId);
 }
 
 /// <summary>The container's state, null if it did not exist, and the number of events until then.</summary>

@@ -6,19 +6,24 @@ using Skep.Linux;
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
-/// The engine's events for all containers of this node, read from one stream. Whenever the stream is opened again, all containers are
-/// signalled, because events may have been missed.
+/// The engine's events for all containers of this node, read from one stream, and those of networks from another. Whenever the first
+/// is opened again, all containers are signalled, because events may have been missed.
 /// </summary>
 internal sealed class EngineEvents : IAsyncDisposable
 {
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
+    // The events of networks have no labels of containers.
+    private static readonly string NetworksPath =
+        "/events?filters=" + Uri.EscapeDataString("""{"type":["network"],"event":["connect","disconnect"]}""");
+
     private readonly EngineClient _engine;
     private readonly string _path;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly ConcurrentDictionary<string, EventCounter> _counters = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, EventCounter> _byContainer = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _gate = new();
     private Task? _running;
@@ -42,13 +47,22 @@ internal sealed class EngineEvents : IAsyncDisposable
     {
         lock (_gate)
         {
-            _running ??= Task.Run(RunAsync);
+            _running ??= Task.WhenAll(
+                Task.Run(() => RunAsync(_path, CountForAll, Take)),
+                Task.Run(() => RunAsync(NetworksPath, static () => { }, TakeOfNetwork)));
         }
 
         return _counters.GetOrAdd(taskId, _ => new EventCounter());
     }
 
-    public void Forget(string taskId) => _counters.TryRemove(taskId, out _);
+    /// <summary>Also signals a running container when it is connected to a network, or disconnected.</summary>
+    public void WatchNetworks(string containerId, EventCounter counter) => _byContainer[containerId] = counter;
+
+    public void Forget(string taskId, string? containerId)
+    {
+        _counters.TryRemove(taskId, out _);
+        _byContainer.TryRemove(containerId ?? "", out _);
+    }
 
     /// <summary>Makes all watchers read the state of their containers again.</summary>
     public void CountForAll()
@@ -70,17 +84,17 @@ internal sealed class EngineEvents : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(string path, Action opened, Action<string> take)
     {
         TimeSpan delay = FirstDelay;
         while (!_stopping.IsCancellationRequested)
         {
             try
             {
-                using HttpResponseMessage response = await _engine.StreamAsync(_path, _stopping.Token);
+                using HttpResponseMessage response = await _engine.StreamAsync(path, _stopping.Token);
                 delay = FirstDelay;
-                CountForAll();
-                await ReadAsync(response);
+                opened();
+                await ReadAsync(response, take);
             }
             catch (Exception e) when (!_stopping.IsCancellationRequested)
             {
@@ -104,7 +118,7 @@ internal sealed class EngineEvents : IAsyncDisposable
         }
     }
 
-    private async Task ReadAsync(HttpResponseMessage response)
+    private async Task ReadAsync(HttpResponseMessage response, Action<string> take)
     {
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(_stopping.Token));
         while (await reader.ReadLineAsync(_stopping.Token) is { } line)
@@ -114,7 +128,7 @@ internal sealed class EngineEvents : IAsyncDisposable
                 continue;
             }
 
-            Take(line);
+            take(line);
         }
     }
 
@@ -140,6 +154,16 @@ internal sealed class EngineEvents : IAsyncDisposable
         {
             // The event belongs to one of the containers, but does not say which.
             CountForAll();
+        }
+    }
+
+    private void TakeOfNetwork(string line)
+    {
+        using var json = JsonDocument.Parse(line);
+        if (json.RootElement.TryGetProperty("Actor", out JsonElement actor)
+            && actor.TryGetProperty("Attributes", out JsonElement attributes))
+        {
+            _byContainer.GetValueOrDefault(TextOf(attributes, "container") ?? "")?.Increment();
         }
     }
 

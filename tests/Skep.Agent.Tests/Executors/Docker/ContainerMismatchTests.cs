@@ -51,6 +51,24 @@ public sealed class ContainerMismatchTests
     }
 
     [Fact]
+    public void A_paused_container_is_one()
+    {
+        _container.State!.Paused = true;
+
+        Assert.StartsWith("the container is paused", Find());
+    }
+
+    [Fact]
+    public void A_further_network_is_one_only_if_it_is_an_overlay()
+    {
+        _container.NetworkSettings!.Networks!["monitoring"] = new();
+        Assert.Null(Find());
+
+        _container.NetworkSettings.Networks["sk-b2002"] = new();
+        Assert.StartsWith("the container is connected to sk-b2002", Find());
+    }
+
+    [Fact]
     public void A_random_MAC_address_is_one()
     {
         Endpoint.MacAddress = "ea:19:3a:07:61:29";

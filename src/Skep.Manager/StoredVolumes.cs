@@ -39,9 +39,18 @@ internal static class StoredVolumes
     public static void PutAndSuspendIfEmpty(WriteTransaction tx, StoredVolume volume, string because)
     {
         Put(tx, volume);
-        if (volume.CopyFor("") is null && Schedules.Find(tx, KeyOf(volume.Name)) is { } schedule)
+        if (volume.CopyFor("") is null)
         {
-            Schedules.Put(tx, KeyOf(volume.Name), Suspended(schedule, because));
+            SuspendBackups(tx, volume.Name, because);
+        }
+    }
+
+    /// <summary>Suspends a volume's backup schedule, if it has one.</summary>
+    public static void SuspendBackups(WriteTransaction tx, string volume, string because)
+    {
+        if (Schedules.Find(tx, KeyOf(volume)) is { } schedule)
+        {
+            Schedules.Put(tx, KeyOf(volume), Suspended(schedule, because));
         }
     }
 

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Store;
 using Skep.V1;
@@ -7,7 +8,9 @@ using Fault = Skep.V1.StoredVolumeCopy.Types.Fault;
 
 namespace Skep.Manager;
 
-/// <summary>What is wrong with the data of pinned volumes, for tasks, <c>why</c>, the status, incidents and refusals. Pure.</summary>
+/// <summary>
+/// What is wrong with the data of pinned volumes, for tasks, <c>why</c>, the status, incidents and refusals. Pure.
+/// </summary>
 internal static class VolumeFaults
 {
     /// <summary>The faults of all volumes.</summary>
@@ -21,27 +24,37 @@ internal static class VolumeFaults
     ];
 
     /// <summary>The fault of a volume's pinned copy, or null.</summary>
-    public static VolumeWait? Of(IStoreView view, StoredVolume? volume) =>
-        volume?.Copies.FirstOrDefault(IsFaulty) is { } copy ? Explain(volume.Name, copy, view.Get<Node>(copy.NodeId)) : null;
+    public static VolumeWait? Of(IStoreView view, StoredVolume? volume)
+    {
+        return (volume?.Copies ?? []).Where(Matters)
+            .Select(copy => Explain(volume!.Name, copy, view.Get<Node>(copy.NodeId)))
+            .FirstOrDefault(static fault => fault is not null);
+
+        // Another container may write to a volume for which no task waits.
+        bool Matters(StoredVolumeCopy copy) => copy.Fault != Fault.ForeignWriter
+            || view.TasksByNode(copy.NodeId).Any(t => t.IsWanted() && LocalVolumes.MountedBy(t).Contains(volume!.Name));
+    }
 
     /// <summary>The fault that keeps a task from starting on its node, or null.</summary>
     public static VolumeWait? Of(IStoreView view, SwarmTask task)
     {
-        if (!LocalVolumes.MountsAny(task.Spec) || view.Get<Service>(task.ServiceId) is not { } service || !LocalVolumes.CanTie(service))
+        if (!LocalVolumes.MountsAny(task.Spec) || view.Get<Service>(task.ServiceId) is not { } service
+            || !LocalVolumes.CanTie(service))
         {
             return null;
         }
-        IEnumerable<VolumeWait> faults =
+        IEnumerable<VolumeWait?> faults =
             from name in LocalVolumes.MountedBy(task)
             let copy = StoredVolumes.Find(view, name)?.CopyOn(task.NodeId)
-            where copy is not null && IsFaulty(copy)
+            where copy is not null
             select Explain(name, copy, view.Get<Node>(task.NodeId));
-        return faults.FirstOrDefault();
+        return faults.FirstOrDefault(static fault => fault is not null);
     }
 
     /// <summary>The fault of a copy in one word; empty if it has none.</summary>
-    public static string NameOf(StoredVolumeCopy copy) => !IsFaulty(copy) ? "" : copy.Fault switch
+    public static string NameOf(StoredVolumeCopy copy, Node? node) => FaultOf(copy, node) switch
     {
+        Fault.None => "",
         Fault.Missing => "missing",
         Fault.Outdated => "outdated",
         Fault.ForeignWriter => "busy",
@@ -51,13 +64,16 @@ internal static class VolumeFaults
     /// <summary>Null if the copy has no fault.</summary>
     public static VolumeWait? Explain(string volume, StoredVolumeCopy copy, Node? node)
     {
+        if (FaultOf(copy, node) == Fault.None)
+        {
+            return null;
+        }
         string name = node is null ? copy.NodeName : UserText.Short(ObjectNames.Of(node));
         string detail = string.Concat(copy.FaultDetail.Select(static c => char.IsControl(c) ? ' ' : c));
         string restore = $"To restore a backup: swarmctl volume restore {volume} --replace";
         string accept = $"To continue with this data: swarmctl volume release {volume} --to {name}";
         return copy.Fault switch
         {
-            Fault.None => null,
             Fault.Missing => new(
                 $"the data of volume {volume} is missing on node {name}",
                 $"If its disk is not mounted, mount it and restart the engine, and the tasks continue. {restore}. "
@@ -79,5 +95,7 @@ internal static class VolumeFaults
         };
     }
 
-    private static bool IsFaulty(StoredVolumeCopy copy) => copy is { Released: false, Fault: not Fault.None };
+    // A node that was downgraded no longer reports, so nothing would end its fault.
+    private static Fault FaultOf(StoredVolumeCopy copy, Node? node) =>
+        copy.Released || node?.Supports(Feature.VolumeIdentities) == false ? Fault.None : copy.Fault;
 }

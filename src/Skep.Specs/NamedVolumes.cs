@@ -101,6 +101,9 @@ public static class NamedVolumes
     public static bool IsPerSlot(Mount mount, SwarmTask task) =>
         NameInSlot(mount, task, task.Slot) != NameInSlot(mount, task, task.Slot > 1 ? task.Slot - 1 : task.Slot + 1);
 
+    /// <summary>Whether an engine has made a name up. Nodes report such a volume only once a task has mounted it.</summary>
+    public static bool IsAnonymous(string name) => name.Length == 64 && name.All(char.IsAsciiHexDigitLower);
+
     /// <summary>Whether a name has the length and the characters that an engine allows.</summary>
     public static bool IsValid(string name) => name.Length is > 0 and <= MaxNameLength
         && char.IsAsciiLetterOrDigit(name[0]) && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '-');

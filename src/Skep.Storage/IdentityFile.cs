@@ -7,9 +7,9 @@ using Skep.V1;
 namespace Skep.Storage;
 
 /// <summary>
-/// The file with the identity of a volume's copy. It is beside the data, so that applications neither see nor copy it, and the engine
-/// deletes it with the volume. Its lines are the format's version, the ID, the generation, the inode of the data directory,
-/// <c>current</c> or <c>superseded</c>, and the node that has superseded it.
+/// The file with the identity of a volume's copy. It is beside the data, so that applications neither see nor copy it,
+/// and the engine deletes it with the volume. Its lines are the format's version, the ID, the generation, the inode of
+/// the data directory, <c>current</c> or <c>superseded</c>, and the node that has superseded it.
 /// </summary>
 /// <param name="directory">The engine's directory for the volume.</param>
 /// <param name="data">The directory with the data; null if that is visible only while the volume is mounted.</param>
@@ -22,6 +22,8 @@ public sealed class IdentityFile(string directory, string? data)
 
     // Two writers of one file would share its temporary name.
     private static readonly Lock WriteGate = new();
+
+    public bool Exists => File.Exists(FilePath);
 
     private string FilePath => Path.Combine(directory, Name);
 
@@ -36,7 +38,8 @@ public sealed class IdentityFile(string directory, string? data)
             volume.DirectoryKey = $"{own.Status.Device:x}:{own.Status.Number:x}";
         }
 
-        // An application may empty its volume. An empty directory that is also another one is a mount point without its disk.
+        // An application may empty its volume. An empty directory that is also another one is a mount point without its
+        // disk.
         if (Read() is (VolumeIdentity identity, ulong inode) && (volume.HasData || inode == InodeOfData()))
         {
             volume.Identity = identity;
@@ -57,7 +60,8 @@ public sealed class IdentityFile(string directory, string? data)
         }
     }
 
-    private static bool HasEntries(string path) => Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any();
+    private static bool HasEntries(string path) =>
+        Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any();
 
     // A file that is corrupt counts as none, so a person decides about the data.
     private (VolumeIdentity Identity, ulong Inode)? Read()

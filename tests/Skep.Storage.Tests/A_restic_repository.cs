@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Skep.Storage.Restic;
 using Skep.V1;
 
@@ -18,6 +19,8 @@ public sealed class A_restic_repository : Scratch
         await Repository(cluster: "new").FetchAsync("", isDump: false, Target, default);
 
         Assert.Equal(Describe(Source.Data), Describe(Target.StagedTree));
+        var earlier = new FakeTimeProvider(TimeProvider.System.GetUtcNow().AddDays(-1));
+        await FailsAsync("so a clock was wrong", Repository(time: earlier).FetchAsync("", isDump: false, Target, default));
         await FailsAsync("wrong passphrase", Repository(passphrase: "another one").OpenAsync(default));
 
         Shell(Root, "echo corrupt | dd of=$(ls -S repository/data/*/* | head -n 1) bs=1 seek=100000 conv=notrunc");
@@ -53,8 +56,8 @@ public sealed class A_restic_repository : Scratch
     private static async Task FailsAsync(string reason, Task task) =>
         Assert.Contains(reason, (await Assert.ThrowsAnyAsync<IOException>(() => task)).Message, StringComparison.Ordinal);
 
-    private ResticRepository Repository(string cluster = "own", string passphrase = "correct horse") =>
-        new(new() { Location = $"{Root}/repository", Passphrase = passphrase }, cluster, $"{Root}/cache", TimeProvider.System);
+    private ResticRepository Repository(string cluster = "own", string passphrase = "correct horse", TimeProvider? time = null) =>
+        new(new() { Location = $"{Root}/repository", Passphrase = passphrase }, cluster, $"{Root}/cache", time ?? TimeProvider.System);
 
     private Task<VolumeStepResult> DumpAsync(byte content, string cluster = "own") =>
         Repository(cluster).BackUpAsync((input, ct) => input.WriteAsync([content], 0, 1, ct), default);

@@ -104,8 +104,8 @@ internal sealed class ConnectionListener(
         }
     }
 
-    // The leader's requests that have one response, and concern no task.
-    private async Task<ConnectionEnd> RespondAsync(ConnectionRequest request)
+    // The leader's requests that have one response, and concern no task. Returns null for other requests.
+    private async Task<ConnectionEnd?> RespondAsync(ConnectionRequest request)
     {
         CancellationToken ct = _stopping.Token;
         try
@@ -118,9 +118,14 @@ internal sealed class ConnectionListener(
                 case ConnectionRequest.KindOneofCase.PullImage:
                     await executor.PullAsync(request.PullImage.Image, request.PullImage.RegistryAuth, ct);
                     return new ConnectionEnd();
-                default:
+                case ConnectionRequest.KindOneofCase.RemoveVolume:
                     await (executor.Volumes?.RemoveAsync(request.RemoveVolume, ct) ?? Task.CompletedTask);
+
+                    // A report from before the removal would make the leader expect the volume again.
+                    await (worker.Volumes?.FlushAsync(ct) ?? Task.CompletedTask);
                     return new ConnectionEnd();
+                default:
+                    return null;
             }
         }
         catch (Exception e) when (e is TaskTemporaryException or TaskRejectedException)
@@ -131,9 +136,9 @@ internal sealed class ConnectionListener(
 
     private async Task<ConnectionEnd> CarryAsync(ConnectionRequest request, ClientFrames client, IClientStreamWriter<TaskFrame> responses)
     {
-        if (request.HasRemoveVolume || request.HasInspectVolume || request.PullImage is not null)
+        if (await RespondAsync(request) is { } response)
         {
-            return await RespondAsync(request);
+            return response;
         }
 
         if (request.Volume is { } volume)

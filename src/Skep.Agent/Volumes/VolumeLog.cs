@@ -10,9 +10,6 @@ internal static partial class VolumeLog
     [LoggerMessage(8932, LogLevel.Debug, "cannot report the node's volumes: {Reason}")]
     public static partial void NotReported(ILogger logger, string reason);
 
-    [LoggerMessage(8933, LogLevel.Debug, "cannot measure {Directory}: {Reason}")]
-    public static partial void NotMeasured(ILogger logger, string directory, string reason);
-
     [LoggerMessage(8934, LogLevel.Debug, "the engine's events about volumes have ended: {Reason}")]
     public static partial void EventsLost(ILogger logger, string reason);
 }

@@ -11,8 +11,8 @@ using Skep.V1;
 namespace Skep.Agent.Volumes;
 
 /// <summary>
-/// Tells the leader what is on the node's disk, and writes the identities that it assigns. The leader decides what follows from a
-/// report, because only it knows what should be there.
+/// Tells the leader what is on the node's disk, and writes the identities that it assigns. The leader decides what
+/// follows from a report, because only it knows what should be there.
 /// </summary>
 /// <param name="volumes">Null if the node has no engine.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore never creates a wait handle.")]
@@ -27,10 +27,13 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly HashSet<string> _unwritable = new(StringComparer.Ordinal);
 
-    /// <summary>Reports all volumes for as long as a session lasts: at its start, after the engine's events, and periodically.</summary>
+    /// <summary>
+    /// Reports all volumes for as long as a session lasts: at its start, after the engine's events, and periodically.
+    /// </summary>
     public async Task RunAsync(CallInvoker calls, CancellationToken ct)
     {
-        var changes = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+        var changes =
+            Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
         await (volumes is null
             ? Task.Delay(Timeout.Infinite, ct)
             : Task.WhenAll(ReportChangesAsync(calls, changes.Reader, ct), WatchAsync(changes.Writer, ct)));
@@ -72,9 +75,17 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         }
     }
 
+    /// <summary>Waits for the report in progress. Later ones show the disk as it is from now on.</summary>
+    public async Task FlushAsync(CancellationToken ct)
+    {
+        await _turn.WaitAsync(ct);
+        _turn.Release();
+    }
+
     // A Docker Engine, or a manager of an earlier release, which denies the methods that it does not know.
     private static bool IsUnsupported(RpcException e) =>
-        e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied && !RemovedNode.IsRefusal(e.Status.Detail);
+        e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied
+            && !RemovedNode.IsRefusal(e.Status.Detail);
 
     private async Task ReportChangesAsync(CallInvoker calls, ChannelReader<bool> changes, CancellationToken ct)
     {
@@ -115,7 +126,8 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         }
     }
 
-    // Returns the leader's reason to wait. An identity counts only once the leader has seen it on the disk, so a second report follows.
+    // Returns the leader's reason to wait. An identity counts only once the leader has seen it on the disk, so a second
+    // report follows.
     private async Task<string> ReportAsync(CallInvoker calls, Func<Task<VolumeReport>> inspect, CancellationToken ct)
     {
         await _turn.WaitAsync(ct);
@@ -151,7 +163,7 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
             _unwritable.Remove(mark.Volume);
             return true;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
         {
             bool isFirstFailure = _unwritable.Add(mark.Volume);
             if (isFirstFailure)

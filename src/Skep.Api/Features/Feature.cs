@@ -1,8 +1,8 @@
 namespace Skep.Api;
 
 /// <summary>
-/// Something that only some releases can do. This table is the one place that compares versions. Each entry says who needs the
-/// feature before it may be used.
+/// Something that only some releases can do. This table is the one place that compares versions. Each entry says who
+/// needs the feature before it may be used.
 /// </summary>
 /// <param name="Since">The first release that has it.</param>
 public sealed record Feature(Version Since)
@@ -11,7 +11,9 @@ public sealed record Feature(Version Since)
     private static readonly Version Release03 = new(0, 3, 0);
     private static readonly Version Release04 = new(0, 4, 0);
 
-    /// <summary>The first set of <c>skep.*</c> labels. The task's node needs it. Later releases advertise their set.</summary>
+    /// <summary>
+    /// The first set of <c>skep.*</c> labels. The task's node needs it. Later releases advertise their set.
+    /// </summary>
     public static Feature ServiceLabels { get; } = new(Release02);
 
     /// <summary>Tasks of pipelines. The task's node needs it.</summary>

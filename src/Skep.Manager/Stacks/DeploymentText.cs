@@ -9,7 +9,6 @@ internal static class DeploymentText
 {
     // A deployment with a message in each step must still fit into a transaction.
     private const int MaxMessageBytes = 600;
-    private const int MaxNamesShown = 5;
 
     /// <summary>A deployment as clients see it.</summary>
     /// <param name="progress">The progress of the service of an applied step.</param>
@@ -67,7 +66,7 @@ internal static class DeploymentText
     /// <summary>The warning for a stack's first deployment, if the stack has services that its file does not declare.</summary>
     public static string HasEarlierServices(string stack, IReadOnlyList<string> names) =>
         $"stack {UserText.Short(stack)} already has {UserText.Count(names.Count, "other service")} "
-        + $"({string.Join(", ", names.Take(MaxNamesShown))}), whose operators share the stack with you: if that is not intended, "
+        + $"({UserText.List(names)}), whose operators share the stack with you: if that is not intended, "
         + "deploy with --prune or choose another name";
 
     /// <summary>Shortens a message to the size that a step stores, and to one line.</summary>

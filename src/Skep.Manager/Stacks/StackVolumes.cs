@@ -31,7 +31,7 @@ internal static class StackVolumes
     /// <summary>Adds to a plan where the volumes of these services are, and what keeps it from finding their data.</summary>
     public static void Plan(ClusterStore store, IEnumerable<ResolvedService> services, StackPlan plan)
     {
-        var found = new Lazy<FoundVolumes>(() => new(store.CaptureLists()));
+        var found = new Lazy<FoundVolumes>(() => FoundVolumes.From(store.CaptureLists()));
         foreach (IGrouping<string, Use> uses in services.SelectMany(UsesOf).GroupBy(static use => use.Volume).Take(MaxVolumes)
             .OrderBy(static uses => uses.Key, StringComparer.Ordinal))
         {
@@ -44,33 +44,40 @@ internal static class StackVolumes
                 Pinned = uses.Any(static use => use.IsPinned),
             };
             plan.Volumes.Add(volume);
-
-            // A service that is scaled down to one replica keeps the data of its remaining task.
-            bool isInUse = uses.Any(use => MountsOf(use.Service.Stored?.Spec).Any(mount => mount.Source == use.Volume)
-                && use.Service.Stored!.Spec.Replicated is not { Replicas: 0 });
-            if (record is null && volume.Pinned && !isInUse
-                && PlanAdoption(volume, found.Value, uses.Any(use => FoundVolumes.IsExternal(use.Service.Spec, use.Volume))) is { } error
-                && plan.Errors.Count < PlanLimits.MaxProblems)
+            if (record is not null || !uses.Any(static use => use is { IsPinned: true, Service.Spec.Replicated: not { Replicas: 0 } }))
             {
-                plan.Errors.Add(new SpecProblem { Field = "volumes", Message = error, Code = (uint)StatusCode.FailedPrecondition });
+                continue;
+            }
+            bool isExternal = uses.Any(static use => FoundVolumes.IsExternal(use.Service.Spec, use.Volume));
+            FoundVolumes reported = found.Value;
+            string? error = store.Read(view => PlanAdoption(view, volume, reported, isExternal));
+            if (error is not null && plan.Errors.Count < PlanLimits.MaxProblems)
+            {
+                const uint Code = (uint)StatusCode.FailedPrecondition;
+                plan.Errors.Add(new SpecProblem { Field = "volumes", Message = error, Code = Code });
             }
         }
     }
 
     // Returns why the volume's data cannot be used, or null.
-    private static string? PlanAdoption(PlannedVolume volume, FoundVolumes found, bool isExternal)
+    private static string? PlanAdoption(IStoreView view, PlannedVolume volume, FoundVolumes found, bool isExternal)
     {
-        List<FoundCopy> copies = found.CandidatesFor(volume.Name, isExternal);
+        string choose = $"swarmctl volume release {volume.Name} --to NODE";
+        List<FoundCopy> copies = found.CandidatesFor(view, volume.Name, isExternal);
         if (copies.Count > 1)
         {
-            return $"volume {volume.Name} has different data on the nodes {FoundVolumes.NamesOf(copies)}: choose one with swarmctl "
-                + $"volume release {volume.Name} --to NODE";
+            string nodes = UserText.List(copies.Select(static copy => copy.NodeName));
+            return $"volume {volume.Name} has different data on the nodes {nodes}: choose one with {choose}";
         }
         if (copies is not [var copy])
         {
-            return isExternal && found.IsComplete && !found.Has(volume.Name)
-                ? $"the external volume {volume.Name} exists on no node: check its name, or create it with docker volume create"
-                : null;
+            if (!isExternal || !found.IsAbsentEverywhere(view, volume.Name))
+            {
+                return null;
+            }
+            return NamedVolumes.IsAnonymous(volume.Name)
+                ? $"nodes do not report anonymous volumes: name the node that has this one with {choose}"
+                : $"the external volume {volume.Name} exists on no node: check its name, or create it with docker volume create";
         }
         volume.Nodes.Add(copy.NodeName);
         volume.Adopted = true;

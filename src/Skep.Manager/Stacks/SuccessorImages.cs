@@ -12,8 +12,8 @@ namespace Skep.Manager.Stacks;
 internal delegate Task<string?> PullImage(Node node, PullImageRequest request, TimeSpan timeout, CancellationToken ct);
 
 /// <summary>
-/// Pulls the image of a service before its predecessor on a volume is stopped, so that a wrong image costs no downtime. Nothing is
-/// stored: the next leader pulls again.
+/// Pulls the image of a service before its predecessor on a volume is stopped, so that a wrong image costs no downtime.
+/// Nothing is stored: the next leader pulls again.
 /// </summary>
 internal sealed class SuccessorImages(ClusterStore store, PullImage pull)
 {

@@ -4,7 +4,9 @@ using Skep.V1;
 
 namespace Skep.Manager.Stacks;
 
-/// <summary>Numbers the steps of a deployment. A predecessor's stop comes just before the first service that needs it. Pure.</summary>
+/// <summary>
+/// Numbers the steps of a deployment. A predecessor's stop comes just before the first service that needs it. Pure.
+/// </summary>
 internal sealed class TakeoverSteps
 {
     private readonly Dictionary<int, int> _stepOfService = [];

@@ -3,11 +3,14 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Why;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Stacks;
 
 namespace Skep.Manager.Stacks;
 
-/// <summary>A service that has left the file, and writes to a volume that a declared service is about to write to.</summary>
+/// <summary>
+/// A service that has left the file, and writes to a volume that a declared service is about to write to.
+/// </summary>
 internal sealed record VolumeTakeover(Service Predecessor, string Volume)
 {
     public string PredecessorName => StackObjects.NameOf(Predecessor);
@@ -21,7 +24,9 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapsh
         .SelectMany(service => VolumesWrittenBy(service, cluster), static (service, volume) => (Service: service, Volume: volume))
         .ToLookup(static writer => writer.Volume, static writer => writer.Service, StringComparer.Ordinal);
 
-    /// <summary>The spec with which a predecessor waits for its removal. It keeps its settings, in case the deployment fails.</summary>
+    /// <summary>
+    /// The spec with which a predecessor waits for its removal. It keeps its settings, in case the deployment fails.
+    /// </summary>
     public static ServiceSpec Stopped(Service predecessor, string successor)
     {
         ServiceSpec spec = predecessor.Spec.Clone();
@@ -42,7 +47,9 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapsh
         return prunes ? null : $"{conflict}: deploy with --prune, which stops {name} first, or declare both services in the file";
     }
 
-    /// <summary>The predecessors of a declared service, each once. Volumes that it writes to already are shared on purpose.</summary>
+    /// <summary>
+    /// The predecessors of a declared service, each once. Volumes that it writes to already are shared on purpose.
+    /// </summary>
     public List<VolumeTakeover> Of(ResolvedService service)
     {
         IEnumerable<string> added = NamedVolumes.WrittenBy(service.Spec).Select(static mount => mount.Volume)
@@ -54,9 +61,9 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapsh
         ];
     }
 
-    // Tasks may have an earlier spec, or still be stopping. A job writes only while it has one.
+    // Tasks may have an earlier spec, or still be stopping. A job without a schedule writes only while it has one.
     private static IEnumerable<string> VolumesWrittenBy(Service service, WhySnapshot cluster) =>
         cluster.TasksOf(service.Id).Where(static task => !task.HasEnded()).SelectMany(NamedVolumes.WrittenBy)
-            .Concat(service.Spec.IsJob() ? [] : NamedVolumes.WrittenBy(service.Spec))
+            .Concat(service.Spec.IsJob() && !SkepLabels.Of(service).IsScheduled ? [] : NamedVolumes.WrittenBy(service.Spec))
             .Select(static mount => mount.Volume).Distinct();
 }

@@ -8,8 +8,9 @@ using Fault = Skep.V1.StoredVolumeCopy.Types.Fault;
 namespace Skep.Manager.Volumes;
 
 /// <summary>
-/// Compares a volume's record with what one node has on its disk. An identity is first pending in the record, then written by the node,
-/// and binding once the node has reported it. So a crash at any point never makes sound data look wrong. Pure.
+/// Compares a volume's record with what one node has on its disk. An identity is first pending in the record, then
+/// written by the node, and binding once the node has reported it. So a crash at any point never makes sound data look
+/// wrong. Pure.
 /// </summary>
 internal sealed class CopyReview(Node node, DiskVolume disk)
 {
@@ -22,9 +23,9 @@ internal sealed class CopyReview(Node node, DiskVolume disk)
         StoredVolumeCopy? copy = reviewed.CopyOn(node.Id);
         if (copy is { Released: false, Incomplete: false })
         {
-            copy.AwaitsFirstTask &= !hasTaskStarted;
+            copy.AwaitsFirstTask &= !(hasTaskStarted && disk.Exists);
             Identify(reviewed, copy, newId, now);
-            SetFault(copy);
+            (copy.Fault, copy.FaultDetail) = FindFault(copy, hasTaskStarted);
         }
         else if (FindOlderRestoredCopy(volume) is { } older)
         {
@@ -33,10 +34,13 @@ internal sealed class CopyReview(Node node, DiskVolume disk)
         return reviewed.Equals(volume) ? volume : reviewed;
     }
 
-    /// <summary>The identity that the node has to write, according to a record that is up to date; null for none.</summary>
+    /// <summary>
+    /// The identity that the node has to write, according to a record that is up to date; null for none.
+    /// </summary>
     public VolumeIdentity? FindMark(StoredVolume volume)
     {
-        if (!disk.Exists || disk.IsRemote || volume.CopyOn(node.Id) is not { Incomplete: false, Identity: not null } copy)
+        if (disk is not { Exists: true, IsRemote: false, Error: "" }
+            || volume.CopyOn(node.Id) is not { Incomplete: false, Identity: not null } copy)
         {
             return null;
         }
@@ -47,7 +51,8 @@ internal sealed class CopyReview(Node node, DiskVolume disk)
 
         // A disk that is ahead of the record is evidence, and stays as it is.
         VolumeIdentity superseded = volume.SupersededIdentityOf(copy);
-        bool isBehind = disk.Identity is null || (!disk.Identity.IsSuperseded && disk.Identity.Generation < superseded.Generation);
+        bool isBehind =
+            disk.Identity is null || (!disk.Identity.IsSuperseded && disk.Identity.Generation < superseded.Generation);
         return isBehind ? superseded : null;
     }
 
@@ -75,13 +80,18 @@ internal sealed class CopyReview(Node node, DiskVolume disk)
         }
     }
 
-    private void SetFault(StoredVolumeCopy copy) => (copy.Fault, copy.FaultDetail) = FindFault(copy);
-
-    private (Fault Fault, string Detail) FindFault(StoredVolumeCopy copy)
+    private (Fault Fault, string Detail) FindFault(StoredVolumeCopy copy, bool hasTaskStarted)
     {
+        if (copy.Identity is null && !disk.Exists)
+        {
+            // Release 0.3.0 has recorded no identity, and knows a new volume only by its first task.
+            bool isNew = copy.AwaitsFirstTask || (copy.OnlyTaskId.Length > 0 && !hasTaskStarted && !copy.IsRestored);
+            return (isNew ? Fault.None : Fault.Missing, "");
+        }
         if (copy.Identity is null || disk.IsRemote || disk.Identity.Satisfies(copy.Identity) || AcceptsPending(copy))
         {
-            return copy.AwaitsFirstTask && disk.ForeignWriter.Length > 0 ? (Fault.ForeignWriter, disk.ForeignWriter) : (Fault.None, "");
+            bool isBusy = copy.AwaitsFirstTask && disk.ForeignWriter.Length > 0;
+            return isBusy ? (Fault.ForeignWriter, disk.ForeignWriter) : (Fault.None, "");
         }
         if (disk.Identity?.Id == copy.Identity.Id)
         {
@@ -94,7 +104,8 @@ internal sealed class CopyReview(Node node, DiskVolume disk)
     private bool AcceptsPending(StoredVolumeCopy copy) =>
         copy.IsPending && disk.Exists && (disk.Identity?.Generation ?? 0) <= copy.Identity.Generation;
 
-    // A higher generation is written only after the commit that has pinned the volume to its node, so it proves that commit.
+    // A higher generation is written only after the commit that has pinned the volume to its node, so it proves that
+    // commit.
     private StoredVolumeCopy? FindOlderRestoredCopy(StoredVolume volume)
     {
         if (disk.Identity is not { IsSuperseded: false } found || volume.Hold?.OperationId.Length > 0)

@@ -7,13 +7,16 @@ using Skep.V1;
 
 namespace Skep.Manager.Volumes;
 
-/// <summary>Warns about a service that looks like a second instance of another one's database, as after renaming a stack. Pure.</summary>
+/// <summary>
+/// Warns about a service that looks like a second instance of another one's database, as after renaming a stack. Pure.
+/// </summary>
 internal static class SameDataWarnings
 {
     /// <param name="before">The stored spec; null for a new service.</param>
     public static IEnumerable<SpecProblem> Of(IStoreView view, ServiceSpec? before, Service service)
     {
-        List<(string Volume, string Target)> added = [.. NamedVolumes.WrittenBy(service.Spec).Except(NamedVolumes.WrittenBy(before))];
+        List<(string Volume, string Target)> added =
+            [.. NamedVolumes.WrittenBy(service.Spec).Except(NamedVolumes.WrittenBy(before))];
         if (added.Count == 0)
         {
             return [];

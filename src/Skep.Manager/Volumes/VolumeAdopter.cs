@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
+using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Specs;
@@ -21,11 +22,14 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
 
     // The services that had a task without a node, and a volume without a record. A node's next report may have their data.
     private readonly HashSet<string> _unrecorded = new(StringComparer.Ordinal);
-    private FoundVolumes? _found;
+    private FoundVolumes _found = new();
 
     /// <summary>Starts from everything that the store holds.</summary>
-    public void Load(IStoreLists view) =>
+    public void Load(IStoreLists view)
+    {
         _services.UnionWith(view.List<SwarmTask>().Where(static t => LocalVolumes.MountsAny(t.Spec)).Select(static t => t.ServiceId));
+        _found = FoundVolumes.From(view);
+    }
 
     /// <summary>Processes a change.</summary>
     /// <returns>Whether a record may have to change.</returns>
@@ -35,7 +39,8 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
         Service service when LocalVolumes.MountsAny(service.Spec?.Task) => _services.Add(service.Id),
         Node node when change.Old is Node old && TaskFacts.IsUnreachable(old) && !TaskFacts.IsUnreachable(node) =>
             _returnedNodes.Add(node.Id),
-        Resource resource when StoredVolumes.Inventories.KeyOf(resource) is not null => NoteInventory(),
+        Resource resource when StoredVolumes.Inventories.Read(resource) is (string nodeId, VolumeReport report) =>
+            NoteInventory(nodeId, change.Kind == StoreChangeKind.Remove ? null : report),
         _ => false,
     };
 
@@ -66,6 +71,10 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
                 if (Review(tx, finding, before, now) is var after && after != before)
                 {
                     StoredVolumes.Put(tx, after);
+                    if (before.CopyFor("") is { } pinned && after.CopyOn(pinned.NodeId)?.Released == true)
+                    {
+                        StoredVolumes.SuspendBackups(tx, after.Name, "its service has continued with another node's data");
+                    }
                     written.Add((finding, before, after));
                 }
             },
@@ -76,9 +85,9 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
 
     private static StoredVolume RecordOf(IStoreView view, string name) => StoredVolumes.Find(view, name) ?? new() { Name = name };
 
-    private bool NoteInventory()
+    private bool NoteInventory(string nodeId, VolumeReport? report)
     {
-        _found = null;
+        _found.Put(nodeId, report);
         bool matters = _unrecorded.Count > 0;
         _services.UnionWith(_unrecorded);
         _unrecorded.Clear();
@@ -93,8 +102,7 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
             return reviewed;
         }
         _unrecorded.Add(finding.Service.Id);
-        _found ??= new(view);
-        return _found.Adopt(finding.Volume, finding.Service.Spec, now) ?? reviewed;
+        return _found.Adopt(view, finding.Volume, finding.Service.Spec, Ids.New(), now) ?? reviewed;
     }
 
     // Where a service has several tasks, a volume ties the tasks of one slot, so a change of a task concerns only its slot.

@@ -38,7 +38,10 @@ internal sealed class VolumeAdoption(Service service, IReadOnlyCollection<SwarmT
         bool adopts = Runs(user)
             ? !isReleased || !(HasSuccessor(user, tasks) || IsUnavailable(node))
             : !isReleased && (own is null || (own.NodeId != user.NodeId && own.Since.ToDateTimeOffset() < user.CreatedAt()));
-        return adopts && used?.IsDisplaced != true ? volume.Tie(name, node ?? new() { Id = user.NodeId }, now) : volume;
+
+        // A replica that has started empty elsewhere must not hide that the data is missing.
+        bool hidesFault = own is { Fault: not StoredVolumeCopy.Types.Fault.None } && own != used;
+        return adopts && !hidesFault && used?.IsDisplaced != true ? volume.Tie(name, node ?? new() { Id = user.NodeId }, now) : volume;
     }
 
     /// <summary>Whether a task has a node, should run, and has not ended.</summary>

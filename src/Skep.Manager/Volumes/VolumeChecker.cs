@@ -10,7 +10,9 @@ using Skep.V1;
 
 namespace Skep.Manager.Volumes;
 
-/// <summary>Stores what nodes report of their disks, applies <see cref="CopyReview"/>, and decides whether a task may start.</summary>
+/// <summary>
+/// Stores what nodes report of their disks, applies <see cref="CopyReview"/>, and decides whether a task may start.
+/// </summary>
 internal sealed partial class VolumeChecker(ClusterStore store, TimeProvider time, ILogger logger)
 {
     private const int MaxReportBytes = 1024 * 1024;
@@ -85,7 +87,8 @@ internal sealed partial class VolumeChecker(ClusterStore store, TimeProvider tim
             && disk is { ForeignWriter.Length: <= MaxTextChars, Error.Length: <= MaxTextChars };
     }
 
-    // The volumes that the node had before, or that its tasks mount. Looking at all records would not scale with the nodes.
+    // The volumes that the node had before, or that its tasks mount. Looking at all records would not scale with the
+    // nodes.
     private static List<DiskVolume> FindAbsent(IStoreView view, string nodeId, VolumeReport report)
     {
         if (report.IsTruncated)
@@ -93,7 +96,7 @@ internal sealed partial class VolumeChecker(ClusterStore store, TimeProvider tim
             return [];
         }
         IEnumerable<string> expected = (StoredVolumes.Inventories.Find(view, nodeId)?.Volumes ?? []).Select(static disk => disk.Name)
-            .Concat(view.TasksByNode(nodeId).SelectMany(LocalVolumes.MountedBy));
+            .Concat(view.TasksByNode(nodeId).SelectMany(LocalVolumes.MountedBy).Where(static n => !NamedVolumes.IsAnonymous(n)));
         return [.. expected.Except(report.Volumes.Select(static disk => disk.Name)).Select(static name => new DiskVolume { Name = name })];
     }
 
@@ -110,7 +113,8 @@ internal sealed partial class VolumeChecker(ClusterStore store, TimeProvider tim
         var instructions = new VolumeInstructions { WaitReason = report.TaskId.Length > 0 ? WhyWait(view, node, report) ?? "" : "" };
         foreach (DiskVolume disk in report.Volumes)
         {
-            if (StoredVolumes.Find(view, disk.Name) is { } volume && new CopyReview(node, disk).FindMark(volume) is { } identity)
+            if (StoredVolumes.Find(view, disk.Name) is { } volume
+                && new CopyReview(node, disk).FindMark(volume) is { } identity)
             {
                 instructions.Marks.Add(new VolumeMark { Volume = disk.Name, Identity = identity });
             }

@@ -9,8 +9,6 @@ namespace Skep.Manager.Volumes;
 /// <summary>Finds the volumes and copies that a request names. Each lookup throws a refusal if there is none.</summary>
 internal static class VolumeLookup
 {
-    public const int MaxNamesShown = 5;
-
     public static StoredVolume Find(IStoreView view, string name) => StoredVolumes.Find(view, name)
         ?? throw Refusal.NotFound($"volume {UserText.Short(name)} not found; swarmctl volume ls lists the volumes that have a node");
 
@@ -27,15 +25,13 @@ internal static class VolumeLookup
             [var only] => only,
             [] => throw Refusal.NotFound(
                 $"volume {volume.Name} has no copy on node {UserText.Short(node)}, only on "
-                + Names(volume.Copies.Select(c => NameOf(view, c)))),
+                + UserText.List(volume.Copies.Select(c => NameOf(view, c)))),
             var several => throw Refusal.Invalid(
-                $"several nodes are named {UserText.Short(node)}: use one of the ids {Names(several.Select(static c => c.NodeId))}"),
+                $"several nodes are named {UserText.Short(node)}: use one of the ids "
+                + UserText.List(several.Select(static c => c.NodeId))),
         };
 
     /// <summary>The name of a copy's node.</summary>
     public static string NameOf(IStoreView view, StoredVolumeCopy copy) =>
         view.Get<Node>(copy.NodeId) is { } node ? UserText.Short(ObjectNames.Of(node)) : copy.NodeName;
-
-    public static string Names(IEnumerable<string> names) =>
-        string.Join(", ", names.Take(MaxNamesShown)) + (names.Skip(MaxNamesShown).Any() ? ", …" : "");
 }

@@ -9,7 +9,9 @@ using Fault = Skep.V1.StoredVolumeCopy.Types.Fault;
 
 namespace Skep.Manager.Volumes;
 
-/// <summary>Changes a volume's record for <c>volume release</c>: to start empty, or to continue with the data of a given node.</summary>
+/// <summary>
+/// Changes a volume's record for <c>volume release</c>: to start empty, or to continue with the data of a given node.
+/// </summary>
 internal static class VolumeRelease
 {
     /// <param name="found">What the target has on its disk; null if there is no target, or if it cannot be asked.</param>
@@ -26,7 +28,8 @@ internal static class VolumeRelease
             CheckNoTaskStays(tx, volume.Name, pinned);
 
             // There is no old data to avoid on that node, and it may be the only one.
-            bool isGone = target is null && pinned.Fault == Fault.Missing && !VolumeAdoption.IsUnavailable(tx.Get<Node>(pinned.NodeId));
+            bool isGone = target is null && pinned.Fault == Fault.Missing
+                && !VolumeAdoption.IsUnavailable(tx.Get<Node>(pinned.NodeId));
             volume = isGone ? volume.Without(pinned.NodeId) : volume.Release(pinned.NodeId, now);
         }
         if (target is not null)
@@ -67,13 +70,14 @@ internal static class VolumeRelease
             [var only] => only,
             var several => throw Refusal.Invalid(
                 $"services use volume {volume.Name} on several nodes: choose one of "
-                + $"{VolumeLookup.Names(several.Select(c => VolumeLookup.NameOf(view, c)))} with --node"),
+                + $"{UserText.List(several.Select(c => VolumeLookup.NameOf(view, c)))} with --node"),
         };
 
     // Such a task would continue to write, and its service would adopt the copy again.
     private static void CheckNoTaskStays(IStoreView view, string volume, StoredVolumeCopy copy)
     {
-        if (!VolumeAdoption.IsUnavailable(view.Get<Node>(copy.NodeId)) && view.TasksByNode(copy.NodeId).FirstOrDefault(Stays) is { } task)
+        if (!VolumeAdoption.IsUnavailable(view.Get<Node>(copy.NodeId))
+            && view.TasksByNode(copy.NodeId).FirstOrDefault(Stays) is { } task)
         {
             throw Refusal.Precondition(
                 $"task {ObjectNames.ServiceAndSlot(task)} is using volume {volume} on node {VolumeLookup.NameOf(view, copy)}: drain the "

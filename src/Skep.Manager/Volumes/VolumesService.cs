@@ -22,6 +22,7 @@ public sealed partial class VolumesService(
     ILogger<VolumesService> logger) : V1.Volumes.VolumesBase
 {
     private const int PageSize = 5_000;
+    private const int MaxFailuresShown = 5;
 
     private readonly VolumeChecker _checker = new(store, time, logger);
 
@@ -32,7 +33,7 @@ public sealed partial class VolumesService(
     public override Task<ListLocalVolumesResponse> List(ListLocalVolumesRequest request, ServerCallContext context)
     {
         IStoreLists all = store.CaptureLists();
-        (VolumeUses uses, FoundVolumes found) = (new(all), new(all));
+        var view = new VolumeView(all);
         List<StoredVolume> page =
         [
             .. StoredVolumes.Kind.All(all).Select(static stored => stored.Value)
@@ -41,13 +42,13 @@ public sealed partial class VolumesService(
         ];
         return Task.FromResult(new ListLocalVolumesResponse
         {
-            Volumes = { page.Select(volume => Show(volume, uses, found)) },
+            Volumes = { page.Select(view.Show) },
             Next = page.Count == PageSize ? page[^1].Name : "",
         });
     }
 
     public override Task<LocalVolume> Inspect(InspectLocalVolumeRequest request, ServerCallContext context) =>
-        Task.FromResult(Show(store.Read(view => Find(view, request.Name)), store.CaptureLists()));
+        Task.FromResult(new VolumeView(store.CaptureLists()).Show(store.Read(view => Find(view, request.Name))));
 
     public override async Task<LocalVolume> Release(ReleaseLocalVolumeRequest request, ServerCallContext context)
     {
@@ -55,7 +56,7 @@ public sealed partial class VolumesService(
         StoredVolume volume = null!;
         await WriteAsync(tx => volume = VolumeRelease.Write(tx, request, found, time.GetUtcNow().ToTimestamp()));
         LogReleased(logger, volume.Name, request.To.Length > 0 ? $"node {volume.CopyOn(request.To)?.NodeName}" : "any other node");
-        return Show(volume, store.CaptureLists());
+        return new VolumeView(store.CaptureLists()).Show(volume);
     }
 
     public override async Task<VolumeInstructions> Report(VolumeReport request, ServerCallContext context)
@@ -97,7 +98,7 @@ public sealed partial class VolumesService(
         return left.Count == 0 || request.Force
             ? new() { Warnings = { left.Select(why => $"{why}. Delete it there with: docker volume rm {volume.Name}") } }
             : throw Refusal.Precondition(
-                $"{string.Join("; ", left.Take(MaxNamesShown))}. Try again later, or run 'docker volume rm {volume.Name}' on that node "
+                $"{string.Join("; ", left.Take(MaxFailuresShown))}. Try again later, or run 'docker volume rm {volume.Name}' on that node "
                 + "and then repeat this command with --force");
     }
 
@@ -133,15 +134,20 @@ public sealed partial class VolumesService(
         {
             return;
         }
-        if (await InspectAsync(pinned.NodeId, volume.Name) is { } found && store.Read(view => view.Get<Node>(pinned.NodeId)) is { } node)
+        Node? node = store.Read(view => view.Get<Node>(pinned.NodeId));
+        if (await InspectAsync(pinned.NodeId, volume.Name) is { } found)
         {
-            volume = new CopyReview(node, found).Apply(volume, hasTaskStarted: true, Ids.New(), time.GetUtcNow().ToTimestamp());
+            var review = new CopyReview(node!, found);
+            pinned = review.Apply(volume, hasTaskStarted: true, Ids.New(), time.GetUtcNow().ToTimestamp()).CopyOn(node!.Id)!;
         }
-        if (store.Read(view => VolumeFaults.Of(view, volume)) is { } fault)
+        string? doubt = TaskFacts.IsUnreachable(node)
+            ? $"node {pinned.NodeName}, to which the volume is pinned, is {VolumeWait.StateOf(node)}"
+            : VolumeFaults.Explain(volume.Name, pinned, node)?.Summary;
+        if (doubt is not null)
         {
             string name = store.Read(view => NameOf(view, old));
             throw Refusal.Precondition(
-                $"node {name} may have the last copy, because {fault.Summary}. To continue with it: swarmctl volume release "
+                $"node {name} may have the last copy, because {doubt}. To continue with it: swarmctl volume release "
                 + $"{volume.Name} --to {name}. To delete it nevertheless, add --force");
         }
     }
@@ -153,7 +159,7 @@ public sealed partial class VolumesService(
         if (services.Count > 0)
         {
             throw Refusal.Precondition(
-                $"volume {volume.Name} is in use by {(services.Count == 1 ? "service" : "services")} {Names(services)}: remove the "
+                $"volume {volume.Name} is in use by {(services.Count == 1 ? "service" : "services")} {UserText.List(services)}: remove the "
                 + "service or its mount first");
         }
         if (uses.TasksOf(volume.Name).FirstOrDefault(t => copies.Any(c => c.NodeId == t.NodeId)
@@ -180,37 +186,6 @@ public sealed partial class VolumesService(
         }
         LogDeleted(logger, volume, name);
         return null;
-    }
-
-    private LocalVolume Show(StoredVolume volume, IStoreLists all) => Show(volume, new(all), new(all));
-
-    private LocalVolume Show(StoredVolume volume, VolumeUses uses, FoundVolumes found) => new()
-    {
-        Name = volume.Name,
-        Operation = volume.Hold?.Description ?? "",
-        Copies = { volume.Copies.OrderBy(static c => c.Released).Select(c => Show(volume, c, uses, found.On(c.NodeId, volume.Name))) },
-    };
-
-    private LocalVolumeCopy Show(StoredVolume volume, StoredVolumeCopy copy, VolumeUses uses, DiskVolume? disk)
-    {
-        Node? node = store.Read(view => view.Get<Node>(copy.NodeId));
-        var shown = new LocalVolumeCopy
-        {
-            NodeId = copy.NodeId,
-            NodeName = store.Read(view => NameOf(view, copy)),
-            NodeState = VolumeWait.StateOf(node),
-            Released = copy.Released,
-            Incomplete = copy.Incomplete,
-            Services = { uses.ServicesOf(volume, copy) },
-            Since = copy.Since,
-            Fault = VolumeFaults.NameOf(copy),
-            Unchecked = node?.Supports(Feature.VolumeIdentities) == false || disk?.Error.Length > 0,
-        };
-        if (disk is { HasSizeBytes: true })
-        {
-            shown.SizeBytes = disk.SizeBytes;
-        }
-        return shown;
     }
 
     private async Task WriteAsync(Action<WriteTransaction> change)

@@ -7,8 +7,8 @@ namespace Skep.Scheduling;
 
 /// <summary>
 /// Reads and changes the record of a volume. A volume usually has one copy. It has several that are not released only where services
-/// already ran with the same name on different nodes: each keeps its own data. Pure; a change returns another record, or the same one if
-/// there is nothing to change.
+/// already ran with the same name on different nodes: each keeps its own data. Pure; except for <see cref="Renew"/>, a change returns
+/// another record, or the same one if there is nothing to change.
 /// </summary>
 public static class VolumeRecord
 {
@@ -68,7 +68,7 @@ public static class VolumeRecord
         services.DefaultIfEmpty("").Aggregate(volume, (record, service) => record.Tie(service, node, now));
 
     /// <summary>
-    /// Declares that whatever a copy's disk has is the volume's latest data. Unlike the other methods, it changes the record in place.
+    /// Declares that whatever a copy's disk has is the volume's latest data. It changes the record in place.
     /// </summary>
     /// <param name="after">A generation on that disk which the record may not know.</param>
     public static void Renew(this StoredVolume volume, StoredVolumeCopy copy, string id, Timestamp now, ulong after = 0)

@@ -15,6 +15,7 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
 {
     private const string Verified = "verified", Unverified = "unverified", DumpPath = "/dump";
 
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromHours(1);
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(5);
 
@@ -92,6 +93,14 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
             [_, _, ..] when id.Length > 0 => throw new IOException($"several snapshots start with {id}; specify more of the ID"),
             var all => all.FindLast(s => s.ClusterId == clusterId) ?? all[^1],
         };
+
+        // It would stay the latest until its date, however many backups follow.
+        if (id.Length == 0 && snapshot.CreatedAt.ToDateTimeOffset() > time.GetUtcNow() + MaxClockSkew)
+        {
+            throw new IOException(
+                $"the latest snapshot, {snapshot.Id[..8]}, is dated {snapshot.CreatedAt.ToDateTimeOffset():u}, so a clock was "
+                + "wrong and it may not be the newest; choose one with --snapshot");
+        }
         if (snapshot.IsDump != isDump)
         {
             throw new IOException(

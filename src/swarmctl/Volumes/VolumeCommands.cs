@@ -14,8 +14,6 @@ internal static class VolumeCommands
 {
     public const string NameMissing = "expected the name of a volume";
 
-    private const int MaxNodesShown = 5;
-
     private static readonly Argument<string[]> Name = CommandFactory.Words("VOLUME");
     private static readonly Option<bool> Quiet = CommonFlags.Quiet("Only display names");
     private static readonly Option<string> ReleasedNode = CommonFlags.Text(
@@ -88,8 +86,8 @@ internal static class VolumeCommands
         if (nodes.Count > 0)
         {
             s.Around.Warn(
-                $"volumes are unchecked on {UserText.Count(nodes.Count, "node")} ({string.Join(", ", nodes.Take(MaxNodesShown))}), so a "
-                + "task may start on missing data. The check needs swarmd 0.4.0 or later, as root, with access to the engine's directory");
+                $"volumes are unchecked on {UserText.List(nodes)}, so a task may start on missing data. The check needs "
+                + "0.4.0 or later there and on all managers, and access to the engine's directory");
         }
     }
 

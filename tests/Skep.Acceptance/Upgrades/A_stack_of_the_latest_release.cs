@@ -72,6 +72,9 @@ public sealed class A_stack_of_the_latest_release
         }
         Assert.Equal(containers, await ContainersAsync(c));
 
+        string identity = Path.Combine(db.Node.Machine.Engine.Directory, "data", "volumes", "shop_data", "skep-identity");
+        await Wait.Until("the volume gets its identity, although its task was not restarted", () => File.Exists(identity));
+
         Assert.Contains("update  service  shop_web", await DeployAsync(c, Programs.Swarmctl, edition: 2));
         web = await c.TasksAsync("shop_web", 3, static task => task.Spec.Container.Env.Contains("EDITION=2"));
         containers = await ContainersAsync(c);

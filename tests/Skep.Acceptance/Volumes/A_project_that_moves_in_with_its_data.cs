@@ -5,8 +5,8 @@ using Skep.TestEngine;
 namespace Skep.Acceptance.Volumes;
 
 /// <summary>
-/// A manager without an engine, and two workers. The application appends the next number to a file, and leaves the file "overlap" if it
-/// finds another instance's lock. It takes a second to stop.
+/// A manager without an engine, and two workers. The application appends the next number to a file, and leaves the file
+/// "overlap" if it finds another instance's lock. It takes a second to stop.
 /// </summary>
 public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
 {
@@ -73,15 +73,18 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
         _written = NumbersOn("node-3").Length;
         Assert.NotEqual(0, _written);
         await Wait.Until("the plan has no error", async () => (await StackAsync("plan", "db")).Exit == 0);
-        Assert.Contains("app_data (app_db): found on node-3", (await StackAsync("deploy", "db")).Ok, StringComparison.Ordinal);
+        Assert.Contains(
+            "app_data (app_db): found on node-3", (await StackAsync("deploy", "db")).Ok, StringComparison.Ordinal);
         await ContinuesOnAsync("node-3");
     }
 
     private async Task IsRenamedAsync()
     {
-        Assert.Contains("deploy with --prune", (await StackAsync("deploy", "postgres")).Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "deploy with --prune", (await StackAsync("deploy", "postgres")).Errors, StringComparison.Ordinal);
         Said withoutImage = await StackAsync("deploy", "postgres", "127.0.0.1:1/absent", "--prune");
-        Assert.Contains("not stopped, because the image", withoutImage.Output + withoutImage.Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "not stopped, because the image", withoutImage.Output + withoutImage.Errors, StringComparison.Ordinal);
         await _c.RunsAsync("app_db", 1);
 
         _ = (await StackAsync("deploy", "postgres", "busybox", "--prune")).Ok;
@@ -166,7 +169,8 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
             """,
             ["stack", command, "--resolve-image", "never", "-c", "-", .. flags]);
 
-    private string PathOn(string node, string file) => Path.Combine(_engines[node].Directory, "data", "volumes", Volume, "_data", file);
+    private string PathOn(string node, string file) =>
+        Path.Combine(_engines[node].Directory, "data", "volumes", Volume, "_data", file);
 
     private int[] NumbersOn(string node) =>
     [

@@ -34,6 +34,9 @@ internal static partial class DockerLog
     [LoggerMessage(8323, LogLevel.Warning, "tasks cannot execute their configs, because {Directory} stays mounted with noexec: {Reason}")]
     public static partial void FilesNotExecutable(ILogger logger, string directory, string reason);
 
+    [LoggerMessage(8933, LogLevel.Debug, "cannot measure {Directory}: {Reason}")]
+    public static partial void NotMeasured(ILogger logger, string directory, string reason);
+
     [LoggerMessage(7210, LogLevel.Information, "created the engine's network {Bridge} for the overlay network {Network}")]
     public static partial void NetworkCreated(ILogger logger, string bridge, string network);
 

@@ -8,7 +8,6 @@ namespace Skep.Agent.Executors.Docker;
 /// <summary>A volume as the engine describes it.</summary>
 internal sealed class EngineVolume(JsonNode json)
 {
-    private const int AnonymousNameLength = 64;
     private const int MaxErrorChars = 200;
 
     // Tells the directories of this machine from those of a clone, which has the same inodes.
@@ -16,12 +15,15 @@ internal sealed class EngineVolume(JsonNode json)
 
     public string Name => Field("Name");
 
-    public bool IsAnonymous => Name.Length == AnonymousNameLength && Name.All(char.IsAsciiHexDigitLower);
+    /// <summary>Anonymous volumes come and go with their containers, unless a task mounts one by its name.</summary>
+    public bool IsReported => !NamedVolumes.IsAnonymous(Name) || (IsLocal && IdentityFile.Exists);
 
     /// <summary>Whether its data is on this node alone.</summary>
     public bool IsLocal => NamedVolumes.IsLocal(Field("Driver"), Option("type"));
 
-    /// <summary>The directory with its data; null if the engine mounts that from a device while a container uses it.</summary>
+    /// <summary>
+    /// The directory with its data; null if the engine mounts that from a device while a container uses it.
+    /// </summary>
     public string? DataDirectory
     {
         get

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
-using Skep.Agent.Volumes;
 using Skep.Specs;
 using Skep.Storage;
 using Skep.V1;
@@ -17,6 +16,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     private static readonly TimeSpan RemovalInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly VolumeSizes _sizes = new(services.Options.Time, services.Logger);
+    private readonly DiskInspections _inspections = new(services.Options.Time);
 
     public async Task<VolumeDirectory?> FindAsync(string name, CancellationToken ct) =>
         await SendAsync(HttpMethod.Get, PathOf(name), null, ct) switch
@@ -34,7 +34,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
             return new() { Name = name };
         }
         Dictionary<string, string> writers = await ForeignWritersAsync(new() { Filters = Filters(("volume", name)) }, ct);
-        return Inspect(new(json), writers);
+        return await InspectAsync(new(json), writers, ct);
     }
 
     public async Task<VolumeReport> ListAsync(CancellationToken ct)
@@ -43,12 +43,17 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         List<EngineVolume> named =
         [
             .. (response?["Volumes"] as JsonArray ?? []).Select(static json => new EngineVolume(json!))
-                .Where(static volume => !volume.IsAnonymous).OrderBy(static volume => volume.Name, StringComparer.Ordinal),
+                .Where(static volume => volume.IsReported).OrderBy(static volume => volume.Name, StringComparer.Ordinal),
         ];
         List<EngineVolume> reported = [.. named.Take(NamedVolumes.MaxReported)];
         Dictionary<string, string> writers = reported.Count == 0 ? [] : await ForeignWritersAsync(new(), ct);
         _sizes.Refresh([.. reported.Where(static v => v.IsLocal).Select(static v => v.DataDirectory).OfType<string>()], ct);
-        return new() { Volumes = { reported.Select(volume => Inspect(volume, writers)) }, IsTruncated = named.Count > reported.Count };
+        var report = new VolumeReport { IsTruncated = named.Count > reported.Count };
+        foreach (EngineVolume volume in reported)
+        {
+            report.Volumes.Add(await InspectAsync(volume, writers, ct));
+        }
+        return report;
     }
 
     public async Task WatchAsync(Action onChange, CancellationToken ct)
@@ -66,7 +71,8 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     {
         JsonObject json = await SendAsync(HttpMethod.Get, PathOf(name), null, ct)
             ?? throw new IOException($"the engine has no volume {name}");
-        await BlockingWork.RunAsync(() => new EngineVolume(json).IdentityFile.Write(identity));
+        await BlockingWork.RunAsync(() => new EngineVolume(json).IdentityFile.Write(identity))
+            .WaitAsync(DiskInspections.Timeout, services.Options.Time, ct);
     }
 
     public async Task<VolumeDirectory> CreateAsync(string name, CancellationToken ct)
@@ -116,9 +122,9 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         }
     }
 
-    private DiskVolume Inspect(EngineVolume volume, Dictionary<string, string> writers)
+    private async Task<DiskVolume> InspectAsync(EngineVolume volume, Dictionary<string, string> writers, CancellationToken ct)
     {
-        DiskVolume disk = volume.Inspect();
+        DiskVolume disk = await _inspections.RunAsync(volume.Name, volume.Inspect, ct);
         disk.ForeignWriter = writers.GetValueOrDefault(volume.Name, "");
         if (_sizes.Of(volume.DataDirectory) is { } size)
         {

@@ -1,4 +1,6 @@
 using Docker.Swarmkit.V1;
+using Google.Protobuf;
+using Skep.V1;
 
 namespace Skep.Manager.Tests.Volumes;
 
@@ -21,7 +23,8 @@ public sealed class A_cluster_restored_from_before_a_move : CheckedCluster
         Run(30);
 
         Assert.Empty(Writers);
-        Assert.StartsWith("node n1 has an outdated copy of volume data, which was superseded by the one on node n2", Problems[0]);
+        Assert.StartsWith(
+            "node n1 has an outdated copy of volume data, which was superseded by the one on node n2", Problems[0]);
 
         Cluster.Set("n2", NodeStatus.Types.State.Ready);
         AssertWritesOn("n2");
@@ -55,6 +58,30 @@ public sealed class A_cluster_restored_from_before_a_move : CheckedCluster
 
         RestoreCluster(backup);
 
+        AssertWritesOn("n2");
+    }
+
+    [Fact]
+    public async Task Does_not_start_empty_if_the_backup_has_no_identity_and_the_old_copy_was_deleted()
+    {
+        AgentsCheck = false;
+        StartDatabase();
+        Snapshot backup = BackUpCluster();
+        AgentsCheck = true;
+        Finish(Move());
+        Erase("n1");
+
+        // As release 0.3.0 has stored it.
+        Resource stored = backup.Store.Resources.Single(static r => StoredVolumes.Kind.KeyOf(r) is not null);
+        StoredVolume record = StoredVolumes.Kind.Read(stored)!.Value.Value;
+        record.Copies[0].AwaitsFirstTask = false;
+        backup.Store.Resources.Remove(stored);
+        backup.Store.Resources.Add(new Resource(stored) { Payload = { Value = record.ToByteString() } });
+        RestoreCluster(backup);
+        Run(10);
+
+        Assert.StartsWith("the data of volume data is missing on node n1", Assert.Single(Problems));
+        await ReleaseAsync(to: "n2");
         AssertWritesOn("n2");
     }
 

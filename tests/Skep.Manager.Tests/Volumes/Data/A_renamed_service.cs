@@ -8,7 +8,8 @@ public sealed class A_renamed_service : CheckedCluster
 {
     public A_renamed_service() => Deploy(Database("db"));
 
-    private string[] Services => [.. Cluster.Store.CaptureLists().List<Service>().Select(static s => s.Spec.Annotations.Name).Order()];
+    private string[] Services =>
+        [.. Cluster.Store.CaptureLists().List<Service>().Select(static s => s.Spec.Annotations.Name).Order()];
 
     [Fact]
     public void Is_refused_without_prune() => Assert.StartsWith(
@@ -20,7 +21,8 @@ public sealed class A_renamed_service : CheckedCluster
     {
         Cluster.StopsFor = TimeSpan.FromSeconds(20);
         StackPlan plan = StartDeployment(Database("postgres"), prune: true).Plan;
-        Assert.StartsWith("it takes over volume data from shop_db", Assert.Single(plan.Of("postgres").Warnings).Message);
+        Assert.StartsWith(
+            "it takes over volume data from shop_db", Assert.Single(plan.Of("postgres").Warnings).Message);
         Run(5);
         Assert.Equal(["Applied db", "Waiting postgres"], Deployment.States());
         Assert.Equal("waits for shop_db to stop", Deployment.Step("postgres").Message);
@@ -40,7 +42,8 @@ public sealed class A_renamed_service : CheckedCluster
 
         Deployment failed = Deploy(Database("postgres", "missing"), prune: true);
 
-        Assert.Equal("shop_db: not stopped, because the image of shop_postgres is not available: not found", failed.Message);
+        Assert.Equal(
+            "shop_db: not stopped, because the image of shop_postgres is not available: not found", failed.Message);
         Assert.Equal(["shop_db"], Services);
         Assert.Equal(task, Assert.Single(Writers).Id);
     }
@@ -50,7 +53,8 @@ public sealed class A_renamed_service : CheckedCluster
     {
         Assert.Equal(Deployment.Types.State.Failed, Deploy(Database("postgres", "crash"), prune: true).State);
         Assert.Equal(["shop_db", "shop_postgres"], Services);
-        Assert.StartsWith("service shop_postgres has left the file", Assert.Single(StartDeployment(Database("db")).Plan.AllErrors()));
+        Assert.StartsWith(
+            "service shop_postgres has left the file", Assert.Single(StartDeployment(Database("db")).Plan.AllErrors()));
 
         Assert.Equal(Deployment.Types.State.Succeeded, Deploy(Database("db"), prune: true).State);
 

@@ -1,4 +1,6 @@
+using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Api;
 using Skep.Manager.Incidents;
 using Skep.V1;
 
@@ -22,7 +24,8 @@ public sealed class A_volume_whose_data_is_gone : CheckedCluster
         Reason reason = Assert.Single(Why().Reasons, static r => r.Summary == $"db.1: {Missing}");
         Assert.Contains("swarmctl volume restore data --replace", reason.Mend);
         Assert.StartsWith(Missing, Assert.Single(Problems));
-        Assert.EndsWith(Missing, Assert.Single(ClusterFindings.OfVolumes(Cluster.Store.Read(VolumeFaults.All))).Describe().Summary);
+        Assert.EndsWith(
+            Missing, Assert.Single(ClusterFindings.OfVolumes(Cluster.Store.Read(VolumeFaults.All))).Describe().Summary);
         Assert.Equal("missing", Assert.Single((await Volumes.Inspect(new() { Name = Data }, null!)).Copies).Fault);
 
         mount();
@@ -102,7 +105,8 @@ public sealed class A_volume_whose_data_is_gone : CheckedCluster
     {
         RebootWithoutDisk("n1");
         Run(10);
-        Assert.StartsWith("node n2 has no data", await RefusalAsync(StatusCode.FailedPrecondition, () => ReleaseAsync(to: "n2")));
+        Assert.StartsWith(
+            "node n2 has no data", await RefusalAsync(StatusCode.FailedPrecondition, () => ReleaseAsync(to: "n2")));
 
         Disks.Data[("n2", Data)] = Written[Data];
         await ReleaseAsync(to: "n2");
@@ -124,6 +128,47 @@ public sealed class A_volume_whose_data_is_gone : CheckedCluster
         Written[Data] = Disks.Data[("n1", Data)];
         await ReleaseAsync(to: "n1");
         AssertWritesOn("n1");
+    }
+
+    [Fact]
+    public async Task Keeps_the_old_copy_while_the_node_of_the_pinned_one_is_down()
+    {
+        Finish(Move());
+        Cluster.Set("n2", NodeStatus.Types.State.Down);
+
+        string refusal = await RefusalAsync(StatusCode.FailedPrecondition, () => RemoveVolumeAsync(node: "n1"));
+
+        Assert.StartsWith(
+            "node n1 may have the last copy, because node n2, to which the volume is pinned, is down", refusal);
+        await RemoveVolumeAsync(node: "n1", force: true);
+        Assert.Equal(["n1/data"], Deleted);
+    }
+
+    [Fact]
+    public void Stays_missing_when_its_service_is_scaled_up_and_down()
+    {
+        RebootWithoutDisk("n1");
+        Run(5);
+
+        foreach (ulong replicas in (ulong[])[2, 1])
+        {
+            Cluster.Update(spec => spec.Replicated.Replicas = replicas, Db);
+            Cluster.Run(10);
+            Cluster.AdoptVolumes();
+        }
+
+        Assert.StartsWith(Missing, Refused(Backup));
+    }
+
+    [Fact]
+    public void Has_no_fault_on_a_node_that_was_downgraded_and_cannot_end_it()
+    {
+        RebootWithoutDisk("n1");
+        Run(5);
+
+        Cluster.Change("n1", static node => node.Description.Engine.Labels[SkepMark.EngineLabel] = "0.3.0");
+
+        Assert.Empty(Problems);
     }
 
     [Fact]

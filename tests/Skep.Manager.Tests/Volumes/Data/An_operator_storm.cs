@@ -8,9 +8,9 @@ using Xunit.Sdk;
 namespace Skep.Manager.Tests.Volumes;
 
 /// <summary>
-/// Random ordinary actions on a database that has moved in from Compose. In each tick, the harness checks against the disks that a task
-/// finds every acknowledged write, and that its directory has no second writer. After each action, a copy with all writes must exist,
-/// no snapshot may be empty, and the advice must bring the service back.
+/// Random ordinary actions on a database that has moved in from Compose. In each tick, the harness checks against the
+/// disks that a task finds every acknowledged write, and that its directory has no second writer. After each action, a
+/// copy with all writes must exist, no snapshot may be empty, and the advice must bring the service back.
 /// </summary>
 [Slow]
 public sealed class An_operator_storm : CheckedCluster
@@ -24,7 +24,8 @@ public sealed class An_operator_storm : CheckedCluster
 
     public static TheoryData<int> AllSeeds => [.. Seeds.Take(Seeds.For(8, 20, 2_000), from: 1)];
 
-    private string Home => Nodes.MaxBy(node => Disks.Data.GetValueOrDefault((node, Data)) == Written[Data] ? GenerationOn(node) : 0)!;
+    private string Home =>
+        Nodes.MaxBy(node => Disks.Data.GetValueOrDefault((node, Data)) == Written[Data] ? GenerationOn(node) : 0)!;
 
     private bool HasOperation => Cluster.Store.Read(StoredOperations.Active).Count > 0;
 
@@ -51,12 +52,14 @@ public sealed class An_operator_storm : CheckedCluster
     {
         AgentsCheck = false;
 
-        FailException failure = await Assert.ThrowsAsync<FailException>(() => Loses_no_write_and_gives_no_directory_a_second_writer(1));
+        FailException failure =
+            await Assert.ThrowsAsync<FailException>(() => Loses_no_write_and_gives_no_directory_a_second_writer(1));
 
         Assert.Matches(@"^data has \d+ of \d+ writes", failure.Message);
     }
 
-    private static void IgnoreRefusal(Func<object> request) => Assert.True(Record.Exception(request) is null or RpcException);
+    private static void IgnoreRefusal(Func<object> request) =>
+        Assert.True(Record.Exception(request) is null or RpcException);
 
     // The output shows how a failed seed came about.
     private int Choose(string what, int count)
@@ -79,7 +82,8 @@ public sealed class An_operator_storm : CheckedCluster
                 break;
             case 1:
                 _name = $"db{++_version}";
-                StartDeployment(Database(_name, _random.GetItems<string>(["db:1", "db:1", "missing", "crash"], 1)[0]), prune: true);
+                StartDeployment(
+                    Database(_name, _random.GetItems<string>(["db:1", "db:1", "missing", "crash"], 1)[0]), prune: true);
                 break;
             case 2 or 3:
                 string target = _random.GetItems<string>([.. Nodes.Except([Home])], 1)[0];
@@ -114,7 +118,8 @@ public sealed class An_operator_storm : CheckedCluster
             switch (Choose($"fault on {node}", 7))
             {
                 case 0:
-                    Briefly(isOn => Cluster.Set(node, isOn ? NodeStatus.Types.State.Down : NodeStatus.Types.State.Ready));
+                    Briefly(
+                        isOn => Cluster.Set(node, isOn ? NodeStatus.Types.State.Down : NodeStatus.Types.State.Ready));
                     break;
                 case 1:
                     Briefly(isOn => Cluster.Set(node, isOn ? NodeSpec.Types.Availability.Drain : NodeSpec.Types.Availability.Active));

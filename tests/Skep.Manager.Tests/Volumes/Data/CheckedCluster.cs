@@ -15,8 +15,8 @@ using Skep.V1;
 namespace Skep.Manager.Tests.Volumes;
 
 /// <summary>
-/// Adds stacks, and agents that report their disks and ask before they start a task. In each tick, it checks that no directory has two
-/// writers.
+/// Adds stacks, and agents that report their disks and ask before they start a task. In each tick, it checks that no
+/// directory has two writers.
 /// </summary>
 public abstract class CheckedCluster : OperationCluster
 {
@@ -71,7 +71,8 @@ public abstract class CheckedCluster : OperationCluster
         return _stacks.Deploy(new() { Stack = Shop.Of(service), Prune = prune }, StackCluster.Call).GetAwaiter().GetResult();
     }
 
-    protected Deployment Deployment => _stacks.Get(new() { Name = Shop.Name }, StackCluster.Call).GetAwaiter().GetResult().Deployment;
+    protected Deployment Deployment =>
+        _stacks.Get(new() { Name = Shop.Name }, StackCluster.Call).GetAwaiter().GetResult().Deployment;
 
     protected Deployment Deploy(StackService service, bool prune = false)
     {
@@ -88,7 +89,8 @@ public abstract class CheckedCluster : OperationCluster
     protected Action RebootWithoutDisk(string node)
     {
         EndTasks(task => task.NodeId == node);
-        (long content, VolumeIdentity? identity) = (Disks.Data[(node, Data)], Disks.Identities.GetValueOrDefault((node, Data)));
+        (long content, VolumeIdentity? identity) =
+            (Disks.Data[(node, Data)], Disks.Identities.GetValueOrDefault((node, Data)));
         Erase(node);
         return () =>
         {
@@ -104,7 +106,8 @@ public abstract class CheckedCluster : OperationCluster
     }
 
     protected VolumeOperation Restore() =>
-        Request(static (api, call) => api.Restore(new() { Volume = Data, Repository = Repository, Replace = true }, call));
+        Request(
+            static (api, call) => api.Restore(new() { Volume = Data, Repository = Repository, Replace = true }, call));
 
     protected Snapshot BackUpCluster()
     {
@@ -122,7 +125,9 @@ public abstract class CheckedCluster : OperationCluster
         };
     }
 
-    /// <summary>Agents remove the tasks that the backup lacks, and report the end of those that it believes to be running.</summary>
+    /// <summary>
+    /// Agents remove the tasks that the backup lacks, and report the end of those that it believes to be running.
+    /// </summary>
     protected void RestoreCluster(Snapshot backup)
     {
         HashSet<string> running = [.. Writers.Select(static task => task.Id)];
@@ -165,7 +170,8 @@ public abstract class CheckedCluster : OperationCluster
     {
         _ticks++;
         string node = Nodes[_ticks / 3 % Nodes.Length];
-        if (AgentsCheck && _ticks % 3 == 0 && !Cluster.Store.Read(view => TaskFacts.IsUnreachable(view.Get<Node>(node))))
+        if (AgentsCheck && _ticks % 3 == 0
+            && !Cluster.Store.Read(view => TaskFacts.IsUnreachable(view.Get<Node>(node))))
         {
             Report(node);
         }

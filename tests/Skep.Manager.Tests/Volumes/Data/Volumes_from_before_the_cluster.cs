@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Skep.Manager.Tests.Stacks;
 using Skep.V1;
 
@@ -21,13 +22,13 @@ public sealed class Volumes_from_before_the_cluster : CheckedCluster
     public void Are_adopted_by_a_service_which_waits_if_their_node_is_down()
     {
         Leave("n3", 7);
-        Cluster.Set("n3", Docker.Swarmkit.V1.NodeStatus.Types.State.Down);
+        Cluster.Set("n3", NodeStatus.Types.State.Down);
 
         Create();
         Run(10);
 
         Assert.Empty(Writers);
-        Cluster.Set("n3", Docker.Swarmkit.V1.NodeStatus.Types.State.Ready);
+        Cluster.Set("n3", NodeStatus.Types.State.Ready);
         AssertWritesOn("n3");
     }
 
@@ -112,6 +113,47 @@ public sealed class Volumes_from_before_the_cluster : CheckedCluster
         Deploy(Database("db"));
 
         AssertWritesOn("n1");
+    }
+
+    [Fact]
+    public void Are_missing_if_their_node_returns_without_them()
+    {
+        Leave("n3", 7);
+        Cluster.Set("n3", NodeStatus.Types.State.Down);
+        Create();
+        Run(2);
+
+        Erase("n3");
+        Cluster.Set("n3", NodeStatus.Types.State.Ready);
+        Run(10);
+
+        Assert.StartsWith("the data of volume data is missing on node n3", Assert.Single(Problems));
+    }
+
+    [Fact]
+    public void Are_no_error_for_a_service_without_replicas()
+    {
+        Leave("n2", 3);
+        Leave("n3", 7);
+        StackService stopped = Database("db").With(static spec => spec.Replicated.Replicas = 0);
+
+        Assert.Empty(StartDeployment(stopped).Plan.AllErrors());
+    }
+
+    [Fact]
+    public void Are_not_the_copies_of_replicas_that_share_the_name()
+    {
+        Create("web", replicas: 3);
+        Cluster.RunUntilRunning(3, "web");
+        foreach (string node in Nodes)
+        {
+            Disks.Data[(node, Data)] = 1;
+            Report(node);
+        }
+
+        Create("cron");
+
+        Cluster.RunUntilRunning(1, "cron");
     }
 
     private void Leave(string node, long writes)

@@ -3,15 +3,16 @@ using Microsoft.Extensions.Logging;
 using Skep.Storage;
 using Skep.Storage.Trees;
 
-namespace Skep.Agent.Volumes;
+namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
-/// Measures volumes in the background, one at a time. That reads every directory, so the intervals grow to an hour, and further for a
-/// volume that takes long.
+/// Measures volumes in the background, one at a time. That reads every directory, so the intervals grow to an hour, and
+/// further for a volume that takes long.
 /// </summary>
 internal sealed class VolumeSizes(TimeProvider time, ILogger logger)
 {
     private const int IdleTimePerWork = 100;
+    private const double MinChange = 0.02;
 
     private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan UsualInterval = TimeSpan.FromHours(1);
@@ -22,7 +23,9 @@ internal sealed class VolumeSizes(TimeProvider time, ILogger logger)
     /// <summary>Null until the directory has been measured.</summary>
     public ulong? Of(string? directory) => directory is null ? null : _latest.GetValueOrDefault(directory)?.SizeBytes;
 
-    /// <summary>Starts measuring those of the node's directories that are due, and forgets all others. One call at a time.</summary>
+    /// <summary>
+    /// Starts measuring those of the node's directories that are due, and forgets all others. One call at a time.
+    /// </summary>
     public void Refresh(HashSet<string> directories, CancellationToken ct)
     {
         if (!_measuring.IsCompleted)
@@ -53,9 +56,16 @@ internal sealed class VolumeSizes(TimeProvider time, ILogger logger)
         }
         catch (IOException e)
         {
-            VolumeLog.NotMeasured(logger, directory, e.Message);
+            DockerLog.NotMeasured(logger, directory, e.Message);
         }
-        TimeSpan doubled = 2 * _latest.GetValueOrDefault(directory)?.Interval ?? FirstInterval;
+        Measurement? last = _latest.GetValueOrDefault(directory);
+
+        // The managers store each change of a report.
+        if (size is { } now && last?.SizeBytes is { } before && Math.Abs((double)now - before) < before * MinChange)
+        {
+            size = before;
+        }
+        TimeSpan doubled = last is null ? FirstInterval : 2 * last.Interval;
         long ticks = Math.Max(Math.Min(doubled.Ticks, UsualInterval.Ticks), IdleTimePerWork * time.GetElapsedTime(started).Ticks);
         _latest[directory] = new(size, time.GetTimestamp(), TimeSpan.FromTicks(ticks));
     }

@@ -141,7 +141,11 @@ public sealed class ManagerParts : IAsyncDisposable
         };
         Rollouts = new RolloutsService(store, Why, time);
         var nodeVolumes = new NodeVolumes(connections, time);
-        Stacks = new StacksService(store, fleet, Why, time, logs.CreateLogger<StacksService>()) { PullImage = nodeVolumes.PullAsync };
+        Stacks = new StacksService(store, fleet, Why, time, logs.CreateLogger<StacksService>())
+        {
+            PullImage = nodeVolumes.PullAsync,
+            RefreshVolumes = nodeVolumes.RefreshAsync,
+        };
         Plans = new PlansService(store, fleet, time);
         Jobs = new JobsService(store, time);
         Moves = new MovesService(store, fleet, time, logs.CreateLogger<MovesService>());

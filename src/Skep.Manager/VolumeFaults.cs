@@ -27,7 +27,7 @@ internal static class VolumeFaults
     public static VolumeWait? Of(IStoreView view, StoredVolume? volume)
     {
         return (volume?.Copies ?? []).Where(Matters)
-            .Select(copy => Explain(volume!.Name, copy, view.Get<Node>(copy.NodeId)))
+            .Select(copy => Explain(volume!, copy, view.Get<Node>(copy.NodeId)))
             .FirstOrDefault(static fault => fault is not null);
 
         // Another container may write to a volume for which no task waits.
@@ -45,9 +45,10 @@ internal static class VolumeFaults
         }
         IEnumerable<VolumeWait?> faults =
             from name in LocalVolumes.MountedBy(task)
-            let copy = StoredVolumes.Find(view, name)?.CopyOn(task.NodeId)
+            let volume = StoredVolumes.Find(view, name)
+            let copy = volume?.CopyOn(task.NodeId)
             where copy is not null
-            select Explain(name, copy, view.Get<Node>(task.NodeId));
+            select Explain(volume!, copy, view.Get<Node>(task.NodeId));
         return faults.FirstOrDefault(static fault => fault is not null);
     }
 
@@ -62,7 +63,7 @@ internal static class VolumeFaults
     };
 
     /// <summary>Null if the copy has no fault.</summary>
-    public static VolumeWait? Explain(string volume, StoredVolumeCopy copy, Node? node)
+    public static VolumeWait? Explain(StoredVolume record, StoredVolumeCopy copy, Node? node)
     {
         if (FaultOf(copy, node) == Fault.None)
         {
@@ -70,7 +71,12 @@ internal static class VolumeFaults
         }
         string name = node is null ? copy.NodeName : UserText.Short(ObjectNames.Of(node));
         string detail = string.Concat(copy.FaultDetail.Select(static c => char.IsControl(c) ? ' ' : c));
+        string volume = record.Name;
         string restore = $"To restore a backup: swarmctl volume restore {volume} --replace";
+        if (record.Copies.Where(static c => c is { Released: true, Identity: not null }).MaxBy(static c => c.Since) is { } earlier)
+        {
+            restore += $". To return to an earlier copy: swarmctl volume release {volume} --to {earlier.NodeName}";
+        }
         string accept = $"To continue with this data: swarmctl volume release {volume} --to {name}";
         return copy.Fault switch
         {

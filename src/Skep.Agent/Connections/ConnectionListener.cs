@@ -115,6 +115,9 @@ internal sealed class ConnectionListener(
                 case ConnectionRequest.KindOneofCase.InspectVolume:
                     DiskVolume? found = executor.Volumes is { } volumes ? await volumes.InspectAsync(request.InspectVolume, ct) : null;
                     return new ConnectionEnd { Volume = found ?? new() { Name = request.InspectVolume } };
+                case ConnectionRequest.KindOneofCase.ReportVolumes:
+                    await (worker.Volumes?.ReportNowAsync(ct) ?? Task.CompletedTask);
+                    return new ConnectionEnd();
                 case ConnectionRequest.KindOneofCase.PullImage:
                     await executor.PullAsync(request.PullImage.Image, request.PullImage.RegistryAuth, ct);
                     return new ConnectionEnd();

@@ -75,6 +75,15 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         }
     }
 
+    /// <summary>Reports all volumes, because the leader is about to decide. Files come without an event.</summary>
+    public async Task ReportNowAsync(CancellationToken ct)
+    {
+        if (volumes is not null && sessions.IsConnected)
+        {
+            await ReportAsync((await sessions.CurrentAsync(ct)).Calls, () => volumes.ListAsync(ct), ct);
+        }
+    }
+
     /// <summary>Waits for the report in progress. Later ones show the disk as it is from now on.</summary>
     public async Task FlushAsync(CancellationToken ct)
     {

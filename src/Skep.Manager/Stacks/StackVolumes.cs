@@ -17,6 +17,9 @@ internal static class StackVolumes
 {
     private const int MaxVolumes = 2_000;
 
+    // A step's transaction has room for this many further changes.
+    private const int MaxForgotten = 8;
+
     /// <summary>The names of the volumes that have the stack's label, as the services mount them.</summary>
     public static IEnumerable<string> Declared(string stack, IEnumerable<Service> services) => services
         .SelectMany(static s => MountsOf(s.Spec))
@@ -27,6 +30,31 @@ internal static class StackVolumes
     public static string? OtherUser(IStoreView view, string volume, IEnumerable<Service> services) =>
         (StoredVolumes.Find(view, volume)?.Copies ?? []).SelectMany(static copy => copy.Services)
             .Except(services.Select(static s => s.Spec.Annotations.Name), StringComparer.OrdinalIgnoreCase).FirstOrDefault();
+
+    /// <summary>Removes the old name of a renamed service from its volumes, whose data is now its successor's.</summary>
+    public static void ForgetPredecessor(WriteTransaction tx, Service removed)
+    {
+        if (removed.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.StoppedFor) is not { } successor)
+        {
+            return;
+        }
+        foreach (string name in LocalVolumes.MountedBy(LocalVolumes.NextTask(removed, slot: 1)).Take(MaxForgotten))
+        {
+            StoredVolume? volume = StoredVolumes.Find(tx, name);
+            if (volume?.CopyFor(successor) is { } copy && copy.Services.Contains(successor))
+            {
+                copy.Services.Remove(removed.Spec.Annotations.Name);
+                StoredVolumes.Put(tx, volume);
+            }
+        }
+    }
+
+    /// <summary>The named local volumes of a stack that have no record.</summary>
+    public static List<string> Unrecorded(IStoreView view, StackSpec stack) =>
+    [
+        .. stack.Services.SelectMany(static service => MountsOf(service.Spec)).Where(NamedVolumes.IsLocal)
+            .Select(static mount => mount.Source).Distinct().Where(name => StoredVolumes.Find(view, name) is null),
+    ];
 
     /// <summary>Adds to a plan where the volumes of these services are, and what keeps it from finding their data.</summary>
     public static void Plan(ClusterStore store, IEnumerable<ResolvedService> services, StackPlan plan)

@@ -3,7 +3,9 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Listing;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
+using Skep.Manager.Volumes;
 using Skep.Manager.Why;
 using Skep.Specs.Stacks;
 using Skep.Store;
@@ -20,6 +22,9 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     /// <summary>The maximum number of Plan and Deploy calls that run or wait for their turn.</summary>
     internal const int MaxPlans = 16;
 
+    // Each request takes a connection of its own.
+    private const int MaxNodesAsked = 50;
+
     private static readonly TimeSpan NetworkTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan NetworkInterval = TimeSpan.FromMilliseconds(100);
 
@@ -33,6 +38,9 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     /// <summary>Has a node pull an image. It does nothing if there are no agents.</summary>
     internal PullImage PullImage { get; init; } = static (_, _, _, _) => Task.FromResult<string?>(null);
 
+    /// <summary>Has nodes report their volumes. It does nothing if there are no agents.</summary>
+    internal Func<IEnumerable<Node>, CancellationToken, Task> RefreshVolumes { get; init; } = static (_, _) => Task.CompletedTask;
+
     /// <summary>The state of each stack's latest deployment, for metrics.</summary>
     public IReadOnlyList<StackBrief> DeploymentStates() => StoredDeployments.States(store);
 
@@ -40,6 +48,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     {
         StackLimits.Check(request.Stack);
         await UntilChangedNetworksAreGoneAsync(request.Stack, context.CancellationToken);
+        await AskForUnrecordedVolumesAsync(request.Stack, context.CancellationToken);
         CancellationToken ct = context.CancellationToken;
         return await InTurnAsync(() => Task.FromResult(StackPlanner.Plan(store, fleet, why.Digest.Snapshot(), request, ct).Plan), ct);
     }
@@ -48,6 +57,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     {
         StackLimits.Check(request.Stack);
         await UntilChangedNetworksAreGoneAsync(request.Stack, context.CancellationToken);
+        await AskForUnrecordedVolumesAsync(request.Stack, context.CancellationToken);
         CancellationToken ct = context.CancellationToken;
         return await InTurnAsync(() => ChangeAsync(() => DeployAsync(request, Principal.Of(context).Name, ct), ct), ct);
     }
@@ -195,6 +205,22 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         {
             _gate.Release();
         }
+    }
+
+    // A script may have put data into a volume a moment ago. The nodes that are known to have one of the names come first.
+    private Task AskForUnrecordedVolumesAsync(StackSpec stack, CancellationToken ct)
+    {
+        List<string> names = store.Read(view => StackVolumes.Unrecorded(view, stack));
+        if (names.Count == 0)
+        {
+            return Task.CompletedTask;
+        }
+        IStoreLists all = store.CaptureLists();
+        var found = FoundVolumes.From(all);
+        IEnumerable<Node> nodes = all.List<Node>()
+            .Where(static node => node.Supports(Feature.VolumeIdentities) && !TaskFacts.IsUnreachable(node))
+            .OrderByDescending(node => names.Exists(name => found.On(node.Id, name) is not null));
+        return RefreshVolumes(nodes.Take(MaxNodesAsked), ct);
     }
 
     // A stack that was just removed gets its networks back if they are declared as before. Otherwise they must go first.

@@ -93,6 +93,7 @@ internal static class StepWriter
             if (!isGone)
             {
                 tx.Remove<Service>(step.ServiceId);
+                StackVolumes.ForgetPredecessor(tx, stored!);
             }
             (step.State, step.Message) = (State.Done, "removed");
         }

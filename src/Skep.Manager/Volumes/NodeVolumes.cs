@@ -11,6 +11,7 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
     // Longer than the agent waits for its engine.
     private static readonly TimeSpan DeleteTimeout = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan InspectTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(5);
 
     // After an election, agents need a moment to find the leader.
     private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(20);
@@ -40,6 +41,10 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
             $"cannot check volume {UserText.Short(volume)} on node {NodeNames.Of(node)}: "
             + $"{(end is null ? failure : UserText.Quote(end.Error))}; try again");
     }
+
+    /// <summary>Has nodes report their volumes now. For one that does not respond in time, its last report counts.</summary>
+    public Task RefreshAsync(IEnumerable<Node> nodes, CancellationToken ct) =>
+        Task.WhenAll(nodes.Select(node => _nodes.SendAsync(node, new() { ReportVolumes = true }, RefreshTimeout, ct)));
 
     /// <returns>Why the node does not have the image; null if it does.</returns>
     public async Task<string?> PullAsync(Node node, PullImageRequest request, TimeSpan timeout, CancellationToken ct) =>

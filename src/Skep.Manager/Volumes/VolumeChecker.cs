@@ -149,7 +149,7 @@ internal sealed partial class VolumeChecker(ClusterStore store, TimeProvider tim
         {
             LogNewer(logger, after.Name, copy.NodeName);
         }
-        else if (copy.Fault != old.Fault && VolumeFaults.Explain(after.Name, copy, node) is { } fault)
+        else if (copy.Fault != old.Fault && VolumeFaults.Explain(after, copy, node) is { } fault)
         {
             LogFault(logger, fault.Summary, fault.Advice);
         }

@@ -224,12 +224,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         }
         if (service.Spec.Replicated is { Replicas: 0 })
         {
-            yield return new()
-            {
-                Kind = Kind.NoReplicas,
-                Summary = "it has no replicas",
-                Mend = $"swarmctl service update {service.Spec.Annotations.Name} --replicas 1",
-            };
+            yield return WithoutReplicas(service);
         }
         if (IsWithoutNode(service))
         {
@@ -238,6 +233,24 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             placement.Summary = $"no node is eligible for this global service: {placement.Summary}";
             yield return placement;
         }
+    }
+
+    private static Reason WithoutReplicas(Service service)
+    {
+        if (service.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.StoppedFor) is { } successor)
+        {
+            return new()
+            {
+                Summary = $"a deployment has stopped it, because {UserText.Short(successor)} takes over its volume",
+                Mend = "Deploy the corrected file, or the earlier one, with --prune.",
+            };
+        }
+        return new()
+        {
+            Kind = Kind.NoReplicas,
+            Summary = "it has no replicas",
+            Mend = $"swarmctl service update {service.Spec.Annotations.Name} --replicas 1",
+        };
     }
 
     private IEnumerable<Reason> NotCreated(Service service, TaskCounts count)

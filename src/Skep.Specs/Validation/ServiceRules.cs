@@ -40,6 +40,13 @@ public static class ServiceRules
                 errors.Add($"annotations.labels.{label.Name}", error);
             }
         }
+        if (spec.Replicated?.Replicas > 0 && spec.Annotations?.Labels.GetValueOrDefault(StackLabels.StoppedFor) is { } successor)
+        {
+            errors.Add(
+                "replicated.replicas",
+                $"a deployment has stopped this service, because {UserText.Short(successor)} writes to its volume: deploy the "
+                + $"earlier file with --prune, or remove that service and then the label {StackLabels.StoppedFor}");
+        }
         UsesRules.Check(spec, errors);
         EngineApiRules.Check(spec, errors);
         HostOptionRules.Check(spec, errors);

@@ -72,7 +72,6 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
         Assert.Equal(204, await engine.SendAsync(HttpMethod.Post, "/containers/app-db-1/stop"));
         _written = NumbersOn("node-3").Length;
         Assert.NotEqual(0, _written);
-        await Wait.Until("the plan has no error", async () => (await StackAsync("plan", "db")).Exit == 0);
         Assert.Contains(
             "app_data (app_db): found on node-3", (await StackAsync("deploy", "db")).Ok, StringComparison.Ordinal);
         await ContinuesOnAsync("node-3");

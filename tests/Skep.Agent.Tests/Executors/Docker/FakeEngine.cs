@@ -189,7 +189,15 @@ internal sealed class FakeEngine : IAsyncDisposable
 
     private async Task EventsAsync(HttpContext context)
     {
-        EventsAsked.TrySetResult(context.Request.Query["filters"].ToString());
+        // It has only the events of containers, which are asked for by their label.
+        string filters = context.Request.Query["filters"].ToString();
+        if (!filters.Contains("label", StringComparison.Ordinal))
+        {
+            context.Response.StatusCode = StatusCodes.Status400BadRequest;
+            return;
+        }
+
+        EventsAsked.TrySetResult(filters);
         if (!HasEvents)
         {
             context.Response.StatusCode = StatusCodes.Status501NotImplemented;

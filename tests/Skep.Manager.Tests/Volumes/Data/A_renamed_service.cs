@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Tests.Stacks;
+using Skep.Specs.Validation;
 using Skep.V1;
 
 namespace Skep.Manager.Tests.Volumes;
@@ -32,6 +33,7 @@ public sealed class A_renamed_service : CheckedCluster
 
         Assert.Equal(["Done postgres", "Done db"], Deployment.States());
         Assert.Equal(["shop_postgres"], Services);
+        Assert.Equal(["shop_postgres"], Cluster.Store.Read(static view => StoredVolumes.Find(view, Data))!.Copies[0].Services);
         AssertWritesOn("n1");
     }
 
@@ -53,6 +55,10 @@ public sealed class A_renamed_service : CheckedCluster
     {
         Assert.Equal(Deployment.Types.State.Failed, Deploy(Database("postgres", "crash"), prune: true).State);
         Assert.Equal(["shop_db", "shop_postgres"], Services);
+        Assert.EndsWith("with --prune.", Assert.Single(Why("shop_db").Reasons).Mend);
+        ServiceSpec scaled = Cluster.Store.Read(static view => view.ByName<Service>("shop_db"))!.Spec.Clone();
+        scaled.Replicated.Replicas = 1;
+        Assert.StartsWith("a deployment has stopped this service", Assert.Single(ServiceRules.Check(scaled).All).Message);
         Assert.StartsWith(
             "service shop_postgres has left the file", Assert.Single(StartDeployment(Database("db")).Plan.AllErrors()));
 

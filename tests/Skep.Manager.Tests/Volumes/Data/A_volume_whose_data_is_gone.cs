@@ -125,6 +125,7 @@ public sealed class A_volume_whose_data_is_gone : CheckedCluster
         Assert.StartsWith("node n1 may have the last copy", refusal);
         Assert.Empty(Deleted);
         Run(10);
+        Assert.Contains("To return to an earlier copy: swarmctl volume release data --to n1", Assert.Single(Problems));
         Written[Data] = Disks.Data[("n1", Data)];
         await ReleaseAsync(to: "n1");
         AssertWritesOn("n1");

@@ -161,6 +161,11 @@ public abstract class CheckedCluster : OperationCluster
         _stacks = new(Cluster.Store, _fleet, _why, Cluster.Time, NullLogger.Instance)
         {
             PullImage = static (_, request, _, _) => Task.FromResult(request.Image == "missing" ? "not found" : null),
+            RefreshVolumes = (nodes, _) =>
+            {
+                nodes.Where(_ => AgentsCheck).ToList().ForEach(node => Report(node.Id));
+                return Task.CompletedTask;
+            },
         };
         Cluster.Start(_stacks.NewDeployer());
     }

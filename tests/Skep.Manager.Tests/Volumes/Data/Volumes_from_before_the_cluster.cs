@@ -19,6 +19,15 @@ public sealed class Volumes_from_before_the_cluster : CheckedCluster
     }
 
     [Fact]
+    public void Are_adopted_by_a_stack_also_if_they_got_their_data_a_moment_ago()
+    {
+        Leave("n3", 0);
+        Disks.Data[("n3", Data)] = Written[Data] = 7;
+
+        Assert.True(Assert.Single(StartDeployment(Database("db")).Plan.Volumes).Adopted);
+    }
+
+    [Fact]
     public void Are_adopted_by_a_service_which_waits_if_their_node_is_down()
     {
         Leave("n3", 7);

@@ -57,12 +57,7 @@ public sealed class A_volume_that_moves(A_volume_that_moves.ThreeManagers fixtur
         await target.Machine.RunAsync($"umount {disk}");
         await c.RemoveAsync("full");
 
-        // On a busy machine the leader may have changed since the start, and a node is no target until it is ready again.
-        async Task<Said> MoveAsync(params string[] flags)
-        {
-            await c.Skep.ReadyAsync(3);
-            return await c.Skep.CtlAsync(["volume", "move", "full", target.Name, .. flags]);
-        }
+        Task<Said> MoveAsync(params string[] flags) => c.Skep.CtlAsync(["volume", "move", "full", target.Name, .. flags]);
     }
 
     private async Task StaysAsync(string name, Func<LanNode, Task> fail, Func<LanNode, Task> recover)

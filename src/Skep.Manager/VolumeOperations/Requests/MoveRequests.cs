@@ -80,6 +80,8 @@ internal sealed class MoveRequests(WriteTransaction tx, IReadOnlyList<NodeState>
         List<string> reasons = [];
         foreach (NodeState node in nodes.Where(n => n.Node.Id != move.NodeId).OrderBy(static n => n.ActiveTasks))
         {
+            // The scheduler learns of a node's return up to a few seconds after the store.
+            node.Refresh(tx.Get<Node>(node.Node.Id) ?? node.Node);
             if ((VolumeChecks.WhyNotTarget(tx, node.Node, move.Volumes) ?? TryPlace(tasks, node.Copy())) is not { } reason)
             {
                 _ = TryPlace(tasks, node);

@@ -17,7 +17,7 @@ internal static class StackVolumes
 {
     private const int MaxVolumes = 2_000;
 
-    // A step's transaction has room for this many further changes.
+    // A step's transaction can take this many further changes.
     private const int MaxForgotten = 8;
 
     /// <summary>The names of the volumes that have the stack's label, as the services mount them.</summary>

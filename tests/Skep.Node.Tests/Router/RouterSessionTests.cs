@@ -202,16 +202,28 @@ public sealed class RouterSessionTests : IAsyncLifetime
         {
             var call = new Call();
             _calls.Writer.TryWrite(call);
-            _ = Task.Run(async () =>
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+            Task reading = ReadAsync(requestStream, call, ending.Token);
+            try
             {
-                await foreach (RouterMessage message in requestStream.ReadAllAsync(context.CancellationToken))
+                await foreach (RouterUpdate update in call.Updates.Reader.ReadAllAsync(context.CancellationToken))
                 {
-                    call.Messages.Writer.TryWrite(message);
+                    await responseStream.WriteAsync(update, context.CancellationToken);
                 }
-            });
-            await foreach (RouterUpdate update in call.Updates.Reader.ReadAllAsync(context.CancellationToken))
+            }
+            finally
             {
-                await responseStream.WriteAsync(update, context.CancellationToken);
+                // Kestrel reuses the stream, so a reader that outlived this call would take the next call's messages.
+                await ending.CancelAsync();
+                await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        private static async Task ReadAsync(IAsyncStreamReader<RouterMessage> requestStream, Call call, CancellationToken ct)
+        {
+            await foreach (RouterMessage message in requestStream.ReadAllAsync(ct))
+            {
+                call.Messages.Writer.TryWrite(message);
             }
         }
     }

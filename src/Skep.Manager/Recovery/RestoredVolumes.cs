@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
+using Skep.Manager.Orchestration;
 using Skep.V1;
 
 namespace Skep.Manager.Recovery;
@@ -35,7 +36,16 @@ internal static class RestoredVolumes
         }
         store.Resources.Clear();
         store.Resources.Add(kept);
+
+        // Only its move allows a task onto the target node. Without the move, the volume's record decides where it goes.
+        foreach (SwarmTask task in store.Tasks.Where(IsUnassignedSuccessor))
+        {
+            task.NodeId = "";
+        }
     }
+
+    private static bool IsUnassignedSuccessor(SwarmTask task) =>
+        task.Slot > 0 && task.Observed() < TaskState.Assigned && VolumeHolds.IsSuccessor(task);
 
     // Whether the operation took effect is unknown, so the user chooses the copy.
     private static StoredVolume Unlocked(StoredVolume volume)

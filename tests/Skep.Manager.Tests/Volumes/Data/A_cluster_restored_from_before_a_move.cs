@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
+using Skep.Manager.Orchestration;
 using Skep.V1;
 
 namespace Skep.Manager.Tests.Volumes;
@@ -42,6 +43,22 @@ public sealed class A_cluster_restored_from_before_a_move : CheckedCluster
         Cluster.Set("n2", NodeStatus.Types.State.Ready);
 
         AssertWritesOn("n1");
+    }
+
+    [Fact]
+    public async Task Continues_on_the_newer_copy_if_the_move_had_only_prepared_its_task()
+    {
+        StartDatabase();
+        VolumeOperation move = Move();
+        RunUntil(() => Cluster.Store.Read(static view => view.List<SwarmTask>().Any(VolumeHolds.IsSuccessor)));
+        Snapshot backup = BackUpCluster();
+        Assert.Contains(backup.Store.Tasks, static task => task.NodeId == "n2" && task.Observed() < TaskState.Assigned);
+        Assert.Empty(Finish(move));
+
+        RestoreCluster(backup);
+
+        AssertWritesOn("n2");
+        Assert.Equal(["n2 db", "n1 released"], await CopiesAsync());
     }
 
     [Fact]

@@ -101,7 +101,7 @@ internal static class VolumeFaults
         };
     }
 
-    // A node that was downgraded no longer reports, so nothing would end its fault.
+    // A node without the feature sends no reports, so nothing would clear its fault.
     private static Fault FaultOf(StoredVolumeCopy copy, Node? node) =>
         copy.Released || node?.Supports(Feature.VolumeIdentities) == false ? Fault.None : copy.Fault;
 }

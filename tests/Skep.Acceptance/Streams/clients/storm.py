@@ -17,6 +17,9 @@ common = {
     'bootstrap.servers': brokers, 'log_level': 2, 'reconnect.backoff.ms': 20, 'reconnect.backoff.max.ms': 200,
     'topic.metadata.refresh.interval.ms': 2000, 'socket.timeout.ms': 10000,
 }
+
+# The offset of each acknowledged record. It is None if the record's own response was lost, and librdkafka has inferred its
+# success from that of a later batch.
 acknowledged = {}
 
 
@@ -68,13 +71,17 @@ class Reader:
         print(f'storm: reader {readers.index(self)} {text}', file=sys.stderr)
 
     def finish(self):
-        end, deadline = max(acknowledged.values(), default=-1) + 1, time.time() + 60
+        end = max((offset for offset in acknowledged.values() if offset is not None), default=-1) + 1
+        deadline = time.time() + 60
         while self.next < end and time.time() < deadline:
             self.poll(0.2)
         if self.next < end:
             for line in *self.debug.lines(), *self.errors, f'stopped at offset {self.next} of {end}, with {len(self.errors)} errors':
                 self.say(line)
-        return sum(1 for number, offset in acknowledged.items() if self.read.get(number) != offset)
+        return sum(1 for number, offset in acknowledged.items() if not self.has_read(number, offset))
+
+    def has_read(self, number, offset):
+        return number in self.read and offset in (None, self.read[number])
 
 
 def delivered(number):

@@ -29,4 +29,7 @@ internal enum CoreFaults
 
     /// <summary>A follower forgets its promise to the leader when the leader's stream ends.</summary>
     PromiseForgotten = 128,
+
+    /// <summary>A member that has lost acknowledged entries keeps voting.</summary>
+    VotesAfterLoss = 256,
 }

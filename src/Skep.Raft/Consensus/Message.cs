@@ -40,11 +40,14 @@ internal sealed record Message
     /// </summary>
     public ulong Index { get; init; }
 
-    /// <summary>Term of the entry at <see cref="Index"/>; for a rejected append, the term at <see cref="Hint"/>.</summary>
+    /// <summary>
+    /// Term of the entry at <see cref="Index"/>; for a rejected append, at <see cref="Hint"/>; for a heartbeat, at <see cref="Commit"/>.
+    /// </summary>
     public ulong LogTerm { get; init; }
 
     public ulong Commit { get; init; }
 
+    /// <summary>In the response to a heartbeat: the sender has lost entries, and does not vote.</summary>
     public bool Reject { get; init; }
 
     /// <summary>Rejected append: the follower's last index whose term may still match.</summary>

@@ -55,6 +55,9 @@ internal sealed class Progress(CoreOptions options, ulong next, long nowMs)
     /// <summary>When the last response to in-flight messages arrived, or the wait for one started.</summary>
     public long WaitingSinceMs { get; set; }
 
+    /// <summary>Whether it has lost entries, as of its last response to a heartbeat.</summary>
+    public bool IsRecovering { get; set; }
+
     /// <summary>Since when it is no longer a member; null while it is.</summary>
     public long? LeavingSinceMs { get; set; }
 

@@ -22,7 +22,7 @@ internal sealed partial class RaftCore
     /// Whether this member may become a candidate: as a voter. One that is being removed may lead until its removal is committed, since
     /// perhaps only removed members have that entry.
     /// </summary>
-    private bool MayCampaign => _log.ConfigurationsSince(Commit).Any(c => c.IsVoter(Id)) && !_log.IsInstalling;
+    private bool MayCampaign => _log.ConfigurationsSince(Commit).Any(c => c.IsVoter(Id)) && !_log.IsInstalling && !IsRecovering;
 
     /// <summary>
     /// A member's stream has ended, as when its process dies. If it is the leader, this member campaigns as soon as its promise expires.
@@ -105,7 +105,7 @@ internal sealed partial class RaftCore
     {
         bool pre = m.Type == MessageType.PreVote;
         bool upToDate = m.LogTerm > _log.LastTerm || (m.LogTerm == _log.LastTerm && m.Index >= _log.LastIndex);
-        bool free = pre ? m.Term > Term : _votedFor == m.From || (_votedFor == 0 && Leader == 0);
+        bool free = !IsRecovering && (pre ? m.Term > Term : _votedFor == m.From || (_votedFor == 0 && Leader == 0));
         if (free && !pre && _votedFor == 0 && !m.Force && HasPromised)
         {
             // This member has since heard from a leader of an earlier term. It does not respond, because a rejection would end the

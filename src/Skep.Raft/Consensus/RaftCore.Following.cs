@@ -30,9 +30,12 @@ internal sealed partial class RaftCore
                 }
 
                 break;
+            case MessageType.Heartbeat when HasLostEntries(m):
+                BeginRecovery();
+                break;
             case MessageType.Heartbeat:
-                Commit = Math.Max(Commit, Math.Min(m.Commit, _log.LastIndex));
-                Send(ResponseTo(m, MessageType.HeartbeatResponse), _termWrite);
+                Commit = Math.Max(Commit, m.Commit);
+                Send(ResponseTo(m, MessageType.HeartbeatResponse) with { Reject = IsRecovering }, _termWrite);
                 break;
             default:
                 HandleSnapshot(m);

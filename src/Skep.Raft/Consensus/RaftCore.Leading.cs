@@ -18,9 +18,13 @@ internal sealed partial class RaftCore
     public List<ReplicaProgress> MemberProgress() => Role != Role.Leader ? [] :
     [
         .. _progress.Select(p => new ReplicaProgress(
-            p.Key, _log.LastIndex - Math.Min(_log.LastIndex, p.Value.Match), p.Key == Id
-                ? 0
-                : _nowMs - p.Value.HeardMs, IsCaughtUp(p.Value))),
+            p.Key,
+            LagEntries: _log.LastIndex - Math.Min(_log.LastIndex, p.Value.Match),
+            SilentMs: p.Key == Id ? 0 : _nowMs - p.Value.HeardMs,
+            IsCaughtUp(p.Value))
+        {
+            IsRecovering = p.Value.IsRecovering,
+        }),
     ];
 
     /// <summary>Appends commands to the log, all or none.</summary>
@@ -141,9 +145,11 @@ internal sealed partial class RaftCore
         {
             if (id != Id)
             {
+                ulong commit = Math.Min(progress.Match, Commit);
                 Send(ToFollower(MessageType.Heartbeat, id) with
                 {
-                    Commit = Math.Min(progress.Match, Commit),
+                    Commit = commit,
+                    LogTerm = _log.TermAt(commit) ?? 0,
                     Context = (ulong)promiseMs,
                 }, 0);
             }
@@ -182,6 +188,7 @@ internal sealed partial class RaftCore
         progress.AckedSentMs = Math.Max(progress.AckedSentMs ?? m.SentMs, m.SentMs);
         if (m.Type == MessageType.HeartbeatResponse)
         {
+            progress.IsRecovering = m.Reject;
             progress.ProbeSent = false;
             if (progress.State == ProgressState.Replicate && progress.InFlight.Count > 0
                 && _nowMs - progress.WaitingSinceMs >= _options.ResendMs)

@@ -59,6 +59,7 @@ internal sealed partial class RaftCore
             SendEntries();
         }
 
+        EndRecoveryIfComplete();
         _log.Release(NeededByNobodyUpTo());
 
         LogWrite? write = null;

@@ -258,7 +258,7 @@ internal sealed partial class RaftCore
         if (term != Term)
         {
             Term = term;
-            _votedFor = 0;
+            _votedFor = IsRecovering ? Abstention : 0;
             TermChanged();
         }
     }

@@ -30,4 +30,14 @@ internal static partial class GroupMessages
 
     [LoggerMessage(7, LogLevel.Critical, "raft group {Group} is stopping")]
     public static partial void Stopped(ILogger logger, ulong group, Exception error);
+
+    [LoggerMessage(
+        20,
+        LogLevel.Error,
+        "raft group {Group}: this member lacks entries that it had acknowledged, as after a return to a disk snapshot. It does not vote "
+        + "until the other members have elected a leader, and it has caught up")]
+    public static partial void EntriesLost(ILogger logger, ulong group);
+
+    [LoggerMessage(21, LogLevel.Information, "raft group {Group}: this member has caught up, and votes again")]
+    public static partial void Recovered(ILogger logger, ulong group);
 }

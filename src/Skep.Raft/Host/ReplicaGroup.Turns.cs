@@ -8,6 +8,8 @@ public sealed partial class ReplicaGroup
     private const int MaxInputs = 256;
     private const int FewEntries = 8;
 
+    private bool _wasRecovering;
+
     /// <returns>false if this was the last turn.</returns>
     private async ValueTask<bool> TurnAsync()
     {
@@ -21,6 +23,7 @@ public sealed partial class ReplicaGroup
                     await DoAsync(output);
                 }
 
+                LogRecovery();
                 TakeSnapshotIfDue();
                 SetNextTick();
                 _board.Update(Interlocked.Exchange(ref _hasTicked, false));
@@ -40,6 +43,20 @@ public sealed partial class ReplicaGroup
         End();
         _proposals.CompleteProposals();
         return false;
+    }
+
+    private void LogRecovery()
+    {
+        if (_core.IsRecovering && !_wasRecovering)
+        {
+            GroupMessages.EntriesLost(_logger, _options.GroupId);
+        }
+        else if (_wasRecovering && !_core.IsRecovering)
+        {
+            GroupMessages.Recovered(_logger, _options.GroupId);
+        }
+
+        _wasRecovering = _core.IsRecovering;
     }
 
     private void TakeInputs()

@@ -100,6 +100,20 @@ internal sealed class ModelDisk : INodeDisk
         return FirstIndex;
     }
 
+    /// <summary>Takes a snapshot of the disk, as a hypervisor does.</summary>
+    /// <returns>What returns the disk to it.</returns>
+    public Action Copy()
+    {
+        (HardState hardState, SnapshotMeta? snapshot, NodeState? state) = (HardState, Snapshot, SnapshotState);
+        LogRecord[] entries = [.. _entries];
+        return () =>
+        {
+            (HardState, Snapshot, SnapshotState) = (hardState, snapshot, state);
+            _entries.Clear();
+            _entries.AddRange(entries);
+        };
+    }
+
     public string? WhyNotOpen => null;
 
     public void Repair()

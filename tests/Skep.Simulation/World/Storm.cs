@@ -27,6 +27,8 @@ internal sealed class Storm
         ];
     }
 
+    public bool ChangesMembers { get; init; } = true;
+
     public void Start()
     {
         (double shortReigns, double deadlyCommits, double lostVotes) = (Taste(), Taste() * Taste(), Taste() * Taste());
@@ -269,7 +271,7 @@ internal sealed class Storm
 
     private void Change()
     {
-        if (_world.LeaderNode is not { } leader)
+        if (!ChangesMembers || _world.LeaderNode is not { } leader)
         {
             return;
         }

@@ -114,6 +114,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
     /// <summary>Runs until it is cancelled. The node's tasks continue to run.</summary>
     /// <exception cref="InvalidDataException">The file of tasks is corrupt; the message names the file and the offset.</exception>
     /// <exception cref="IOException">The file of tasks cannot be read or written.</exception>
+    /// <exception cref="NodeClonedException">Another machine is running as this node.</exception>
     public async Task RunAsync(CancellationToken ct)
     {
         await using var store = TaskStore.Open(options.Directory, logger);
@@ -163,12 +164,12 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
                 continue;
             }
 
+            long? registeredAt = null;
             try
             {
                 using GrpcChannel channel = options.OpenChannel(manager);
                 using var heartbeats = new Heartbeats(channel, () => options.Remotes.Besides(manager), options.OpenChannel, options.Time);
                 var session = new ManagerSession(channel, manager.Address, heartbeats, _reports, worker.ApplyAsync, options.Time, logger);
-                long? registeredAt = null;
                 try
                 {
                     _description = await _describer.DescribeAsync(ct);
@@ -206,6 +207,10 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
             catch (DescriptionChangedException)
             {
                 SessionLog.DescriptionChanged(logger);
+            }
+            catch (RpcException e) when (e.StatusCode == StatusCode.AlreadyExists && registeredAt is null)
+            {
+                throw new NodeClonedException(e.Status.Detail);
             }
             catch (ManagerSilentException e)
             {

@@ -27,9 +27,10 @@ public static class ManagersQuorum
         // During a change of the members, both the old and the new members need a majority.
         List<ManagerMember> all = [.. Voters(status)];
         List<ManagerMember> staying = [.. all.Where(static m => m.Kind == ManagerMember.Types.Kind.Voter)];
-        int spare = Math.Min(Spare(all), Spare(staying));
-        status.HasQuorum = spare >= 0;
-        status.FailuresSurvived = (uint)Math.Max(0, spare);
+        status.HasQuorum = Spare(static m => m.Reachable) >= 0;
+
+        // A manager that is behind cannot acknowledge the next write in place of one that fails.
+        status.FailuresSurvived = (uint)Math.Max(0, Spare(static m => m is { Reachable: true, Lagging: false, Recovering: false }));
         status.Missing.Clear();
         status.Missing.AddRange(
             all.Where(static m => !m.Reachable).Select(
@@ -49,6 +50,9 @@ public static class ManagersQuorum
                 + $"lost, stop one remaining manager and start it as {ForceFlag}";
         }
         return status;
+
+        int Spare(Func<ManagerMember, bool> counts) =>
+            Math.Min(all.Count(counts) - Majority(all.Count), staying.Count(counts) - Majority(staying.Count));
     }
 
     /// <summary>How many of the voters form a majority.</summary>
@@ -69,8 +73,6 @@ public static class ManagersQuorum
     /// <summary>Writes a small number as a word.</summary>
     internal static string Number(int n) =>
         n switch { 1 => "one", 2 => "two", 3 => "three", _ => n.ToString(System.Globalization.CultureInfo.InvariantCulture) };
-
-    private static int Spare(List<ManagerMember> voters) => voters.Count(static m => m.Reachable) - Majority(voters.Count);
 
     private static string Name(ManagerMember m)
     {

@@ -16,6 +16,9 @@ public static class SkepMark
     /// <summary>The engine label in a node's description; its value is the node's version.</summary>
     public const string EngineLabel = "skep.version";
 
+    /// <summary>The engine label that differs between machines, and between the boots of one.</summary>
+    public const string BootLabel = "skep.boot-id";
+
     /// <summary>This binary's version.</summary>
     public static string Version { get; } =
         typeof(SkepMark).Assembly

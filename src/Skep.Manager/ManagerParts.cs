@@ -158,6 +158,7 @@ public sealed class ManagerParts : IAsyncDisposable
         Volumes = new VolumesService(store, nodeVolumes.DeleteAsync, time, logs.CreateLogger<VolumesService>())
         {
             InspectOnNode = nodeVolumes.InspectAsync,
+            FindDirectories = nodeVolumes.FindDirectoriesAsync,
         };
         Watch = new WatchService(store);
         RegistryLogins = new RegistryLoginsService(store, time);
@@ -381,6 +382,7 @@ public sealed class ManagerParts : IAsyncDisposable
             .. ServiceFindings.Of(Why.Digest.Services(static _ => true), cluster),
             .. ClusterFindings.OfDisks(NodeHealth.AllFullDisks(), cluster.Nodes),
             .. ClusterFindings.OfVolumes(store.Read(VolumeFaults.All)),
+            .. ClusterFindings.OfClones(store.Read(view => ClonedNodes.Recent(view, cluster.Now))),
             .. ClusterFindings.OfStreams(Streams, cluster.Nodes),
             .. ClusterFindings.OfCertificates(HttpRoutes.TroubledCertificates()),
             .. ClusterFindings.OfBackups(store.Read(BackupSchedules.All), cluster.Now),

@@ -73,7 +73,8 @@ internal static class StoredVolumes
     /// <summary>What the records require of the node of a service's task.</summary>
     public static VolumeTies TiesOf(IStoreView view, Service? service, SwarmTask task) => service?.Spec is null
         ? VolumeTies.None
-        : VolumeTies.Of(LocalVolumes.TiedTo(service, task), service.Spec.Annotations?.Name ?? "", name => Find(view, name));
+        : VolumeTies.Of(LocalVolumes.TiedTo(service, task), service.Spec.Annotations?.Name ?? "", name => Find(view, name))
+            .WithBindsOf(service);
 
     /// <summary>What the records require of the next task of a service that has one task at a time.</summary>
     public static VolumeTies TiesOf(IStoreView view, Service service) => NamedVolumes.HasOneTask(service.Spec)

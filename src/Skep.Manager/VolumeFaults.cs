@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 using Fault = Skep.V1.StoredVolumeCopy.Types.Fault;
@@ -13,7 +14,7 @@ namespace Skep.Manager;
 /// </summary>
 internal static class VolumeFaults
 {
-    /// <summary>The faults of all volumes.</summary>
+    /// <summary>The faults of all volumes, and of the directories that pin services.</summary>
     public static List<(string Volume, VolumeWait Fault)> All(IStoreView view) =>
     [
         .. from stored in StoredVolumes.Kind.All(view)
@@ -21,6 +22,10 @@ internal static class VolumeFaults
            where fault is not null
            orderby stored.Value.Name
            select (stored.Value.Name, fault),
+        .. from stored in ServiceData.Stored.All(view)
+           let fault = OfBinds(view, view.Get<Service>(stored.Key), stored.Value)
+           where fault is not null
+           select (stored.Value.MissingPath, fault),
     ];
 
     /// <summary>The fault of a volume's pinned copy, or null.</summary>
@@ -38,7 +43,7 @@ internal static class VolumeFaults
     /// <summary>The fault that keeps a task from starting on its node, or null.</summary>
     public static VolumeWait? Of(IStoreView view, SwarmTask task)
     {
-        if (!LocalVolumes.MountsAny(task.Spec) || view.Get<Service>(task.ServiceId) is not { } service
+        if (task.Spec?.Container is not { Mounts.Count: > 0 } || view.Get<Service>(task.ServiceId) is not { } service
             || !LocalVolumes.CanTie(service))
         {
             return null;
@@ -49,7 +54,7 @@ internal static class VolumeFaults
             let copy = volume?.CopyOn(task.NodeId)
             where copy is not null
             select Explain(volume!, copy, view.Get<Node>(task.NodeId));
-        return faults.FirstOrDefault(static fault => fault is not null);
+        return faults.FirstOrDefault(static fault => fault is not null) ?? OfBinds(view, service, ServiceData.Of(view, service));
     }
 
     /// <summary>The fault of a copy in one word; empty if it has none.</summary>
@@ -100,6 +105,12 @@ internal static class VolumeFaults
                 $"If its disk is not mounted, mount it and restart the engine. {restore}. {accept}"),
         };
     }
+
+    private static VolumeWait? OfBinds(IStoreView view, Service? service, StoredServiceData found) =>
+        HostBinds.NodeOf(service?.Spec) is { } nodeId && view.Get<Node>(nodeId) is { } node
+        && HostBinds.PathsOf(service!.Spec.Task).Contains(found.MissingPath)
+            ? BindAdvice.Missing(service, found.MissingPath, node)
+            : null;
 
     // A node without the feature sends no reports, so nothing would clear its fault.
     private static Fault FaultOf(StoredVolumeCopy copy, Node? node) =>

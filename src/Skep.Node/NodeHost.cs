@@ -54,6 +54,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         var state = new StateDirectory(options.StateDirectory);
         var restore = new Restore(options, state, time, logs.CreateLogger<Restore>());
         restore.CheckDirectory();
+        CloneMark.Check(options.StateDirectory);
         if (options.ForceNewCluster)
         {
             ForcedCluster.Check(state);

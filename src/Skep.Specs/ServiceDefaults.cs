@@ -71,7 +71,7 @@ public static class ServiceDefaults
 
     /// <summary>
     /// A copy of a spec with the labels that managers store. A new process service gets <see cref="SkepLabels.Workdir"/>, and a service
-    /// gets <see cref="SkepLabels.Ingress"/> with its first ingress port. An update keeps both, even if the client replaces all labels.
+    /// gets <see cref="SkepLabels.Ingress"/> with its first ingress port. An update keeps both and the <see cref="DataLabels"/>.
     /// With <see cref="SkepLabels.EngineApi"/>, binds of the engine's socket become <see cref="EngineApiMounts.Placeholder"/>.
     /// </summary>
     /// <param name="stored">The spec before an update; null for a new service.</param>
@@ -80,6 +80,7 @@ public static class ServiceDefaults
         ServiceSpec copy = spec.Clone();
         Keep(SkepLabels.Workdir, stored is null && spec.Task?.Generic?.Kind == NodeTraits.ProcessRuntime ? SkepLabels.Private : null);
         Keep(SkepLabels.Ingress, HasIngressPort(spec) && !HasIngressPort(stored) ? SkepLabels.ClusterIngress : null);
+        DataLabels.Keep(copy, stored);
         EngineApiMounts.Restrict(copy);
         if (copy.Replicated is { } replicated && SkepLabels.Requested(copy).Autoscaling is { } policy)
         {

@@ -117,6 +117,16 @@ public sealed class VolumeDirectory
         WholeFile.SyncDirectory(Parent);
     }
 
+    /// <summary>Gives the data to an empty volume, and leaves this one empty and without an identity.</summary>
+    public void MoveDataTo(VolumeDirectory empty)
+    {
+        File.Delete(empty.ClaimFile);
+        Exchange(Data, empty.Data);
+        File.Delete(Path.Combine(Parent, IdentityFile.Name));
+        WholeFile.SyncDirectory(empty.Parent);
+        WholeFile.SyncDirectory(Parent);
+    }
+
     public void DeleteStaging()
     {
         if (!IsDirectory(Staging))

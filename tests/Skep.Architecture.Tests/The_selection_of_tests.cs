@@ -6,7 +6,7 @@ public sealed class The_selection_of_tests
     [Theory]
     [InlineData("src/Skep.Raft/Any.cs", "Skep.Store.Tests", "Skep.Sketches.Tests")]
     [InlineData("src/Skep.Supervisor/Protocol/Any.cs", "Skep.Agent.Tests", "Skep.Raft.Tests")]
-    [InlineData("src/Skep.Display/Any.cs", "Skep.Acceptance", "Skep.Manager.Tests")]
+    [InlineData("src/Skep.Display/Any.cs", "Skep.Acceptance", "Skep.Store.Tests")]
     [InlineData("src/Skep.Manager/Any.cs", "Skep.Cluster.Tests", "Skep.Raft.Tests")]
     [InlineData("web/console/any.ts", "Skep.WebConsole.Tests", "Skep.Store.Tests")]
     [InlineData("tests/Skep.Jute.Tests/Any.cs", "Skep.Jute.Tests", "Skep.Acceptance")]

@@ -227,6 +227,18 @@ public sealed class VerdictTests
     }
 
     [Fact]
+    public void A_label_that_records_where_the_data_is_does_not_replace_the_change()
+    {
+        _service.Spec = _service.Spec.Clone();
+        _service.Spec.Annotations.Labels[Labels.SkepLabels.BindNode.Name] = "node-1";
+        Add("a", 1, TaskState.Running);
+        Add("b", 2, TaskState.Running);
+
+        After(0);
+        Assert.Equal(Outcome.Converged, After(5));
+    }
+
+    [Fact]
     public void Waiting_continues_while_tasks_of_the_previous_spec_run()
     {
         _asked.SpecVersion = _service.SpecVersion = new() { Index = 9 };

@@ -8,6 +8,8 @@ internal static class CondaPrograms
     /// <summary>A current version of Docker's command line; Debian's is 20.10.</summary>
     public static string Docker => Find("docker");
 
+    public static string Compose => Find("docker-compose");
+
     public static string Traefik => Find("traefik");
 
     public static string Weed => Find("weed");

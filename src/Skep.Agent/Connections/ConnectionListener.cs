@@ -22,7 +22,7 @@ internal sealed class ConnectionListener(
 
     private readonly SemaphoreSlim _free = new(MaxConnections);
     private readonly CancellationTokenSource _stopping = new();
-    private readonly VolumeSessions _volumes = new(executor.Volumes, new(worker), Path.Combine(directory, "restic-cache"), time, logger);
+    private readonly VolumeSessions _volumes = new(executor.Volumes, worker, Path.Combine(directory, "restic-cache"), time, logger);
 
     /// <summary>
     /// Accepts requests from a manager for the duration of the session. Established connections outlive the session, because the node also
@@ -115,6 +115,9 @@ internal sealed class ConnectionListener(
                 case ConnectionRequest.KindOneofCase.InspectVolume:
                     DiskVolume? found = executor.Volumes is { } volumes ? await volumes.InspectAsync(request.InspectVolume, ct) : null;
                     return new ConnectionEnd { Volume = found ?? new() { Name = request.InspectVolume } };
+                case ConnectionRequest.KindOneofCase.InspectPaths when executor.Volumes is { } engine:
+                    IEnumerable<string> paths = request.InspectPaths.Paths.Select(static path => path.Path);
+                    return new ConnectionEnd { Paths = new() { Paths = { await engine.InspectPathsAsync(paths, ct) } } };
                 case ConnectionRequest.KindOneofCase.ReportVolumes:
                     await (worker.Volumes?.ReportNowAsync(ct) ?? Task.CompletedTask);
                     return new ConnectionEnd();

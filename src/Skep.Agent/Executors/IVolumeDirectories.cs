@@ -15,6 +15,12 @@ public interface IVolumeDirectories
     /// <summary>What the disk has of all named volumes. One call at a time.</summary>
     Task<VolumeReport> ListAsync(CancellationToken ct);
 
+    /// <summary>What the engine would find at the sources of binds.</summary>
+    Task<List<BindSource>> InspectPathsAsync(IEnumerable<string> paths, CancellationToken ct);
+
+    /// <summary>Creates the source of a bind.</summary>
+    void CreatePath(string path);
+
     /// <summary>Calls back at the start, and whenever a volume may have changed, until the engine closes the connection.</summary>
     Task WatchAsync(Action onChange, CancellationToken ct);
 
@@ -26,6 +32,9 @@ public interface IVolumeDirectories
 
     /// <summary>Fails if a container runs with the volume, be it a task's or not.</summary>
     Task CheckUnusedAsync(string name, CancellationToken ct);
+
+    /// <summary>Fails if a container runs with the volume, and can write to it.</summary>
+    Task CheckUnwrittenAsync(string name, CancellationToken ct);
 
     /// <summary>Deletes the volume and its data. The engine refuses while a container runs with it.</summary>
     Task RemoveAsync(string name, CancellationToken ct);

@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Endpoints;
 using Skep.Agent.Executors;
+using Skep.Agent.Volumes;
 using Skep.Linux;
 
 namespace Skep.Agent.Tasks;
@@ -21,6 +22,7 @@ internal sealed class TaskManager : IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly IController? _controller;
     private readonly TaskEndpoint? _endpoint;
+    private readonly ImageVolumeWatch? _imageVolumes;
     private readonly Func<TaskManager, TaskStatus, ValueTask> _moved;
     private readonly Func<SwarmTask, CancellationToken, ValueTask<string?>> _whyWait;
     private readonly TimeProvider _time;
@@ -28,6 +30,7 @@ internal sealed class TaskManager : IDisposable
     private readonly Task _running;
     private SwarmTask _task;
     private Task? _release;
+    private Task? _watchingImageVolumes;
     private string _portProblem = "";
     private string _mismatch = "";
 
@@ -50,10 +53,11 @@ internal sealed class TaskManager : IDisposable
         Func<TaskManager, TaskStatus, ValueTask> moved,
         Func<SwarmTask, CancellationToken, ValueTask<string?>> whyWait,
         TimeProvider time,
-        ILogger logger)
+        ILogger logger,
+        ImageVolumeWatch? imageVolumes = null)
     {
         (_task, _controller, _moved, _whyWait, _time, _logger) = (task, controller, moved, whyWait, time, logger);
-        _endpoint = endpoint;
+        (_endpoint, _imageVolumes) = (endpoint, imageVolumes);
         _running = Task.Run(RunAsync);
     }
 
@@ -170,6 +174,8 @@ internal sealed class TaskManager : IDisposable
         task is { Status.State: TaskState.Preparing, DesiredState: >= TaskState.Ready and < TaskState.Shutdown }
             or { Status.State: TaskState.Ready, DesiredState: TaskState.Running or TaskState.Complete };
 
+    private static bool HasStarted(SwarmTask task) => task.Status.State is TaskState.Starting or TaskState.Running;
+
     private static bool SameButForStatus(SwarmTask a, SwarmTask b)
     {
         (SwarmTask? x, SwarmTask? y) = (a.Clone(), b.Clone());
@@ -224,7 +230,28 @@ internal sealed class TaskManager : IDisposable
     {
         await _stopping.CancelAsync();
         await _running;
+        await (_watchingImageVolumes ?? Task.CompletedTask);
     }
+
+    private async Task WatchImageVolumesAsync(ImageVolumeWatch watch)
+    {
+        try
+        {
+            await watch.RunAsync(() => Current.Status.State > TaskState.Running, _stopping.Token);
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        {
+            // The task is removed, or the node is stopping.
+        }
+        catch (Exception e)
+        {
+            TaskLog.ManagerFailed(_logger, _task.Id, e.Message);
+        }
+    }
+
+    // Returns why the end of a task cannot be accepted yet, or null.
+    private async Task<string?> ReportImageVolumesAsync(SwarmTask before, TaskStatus after, CancellationToken ct) =>
+        _imageVolumes is not null && HasStarted(before) && after.State > TaskState.Running ? await _imageVolumes.ReportLastAsync(ct) : null;
 
     private async Task RunAsync()
     {
@@ -268,7 +295,17 @@ internal sealed class TaskManager : IDisposable
                     continue;
                 }
 
+                if (_imageVolumes is not null && HasStarted(task))
+                {
+                    _watchingImageVolumes ??= WatchImageVolumesAsync(_imageVolumes);
+                }
+
                 (TaskStatus status, StepOutcome outcome) = await TaskStep.TakeAsync(task, _controller, _endpoint, _time, step.Token);
+                if (await ReportImageVolumesAsync(task, status, step.Token) is { } failure)
+                {
+                    (status, outcome) = (new(task.Status) { Err = failure }, StepOutcome.Retry);
+                }
+
                 await AcceptAsync(task, status, outcome);
                 failures = outcome == StepOutcome.Retry ? failures + 1 : 0;
                 if (outcome != StepOutcome.Moved)

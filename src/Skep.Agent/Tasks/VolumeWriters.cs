@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Labels;
 
 namespace Skep.Agent.Tasks;
 
@@ -14,7 +15,7 @@ internal static class VolumeWriters
     /// <param name="others">The node's tasks. One that is being removed has the desired state REMOVE.</param>
     public static string? WhyWait(SwarmTask task, IEnumerable<SwarmTask> others)
     {
-        List<(string Volume, string Target)> written = [.. NamedVolumes.WrittenBy(task)];
+        List<(string Volume, string Target)> written = [.. WrittenBy(task)];
         if (written.Count == 0)
         {
             return null;
@@ -22,11 +23,14 @@ internal static class VolumeWriters
         IEnumerable<string> reasons =
             from other in others
             where other is { DesiredState: >= TaskState.Shutdown, Status.State: TaskState.Starting or TaskState.Running }
-            from mount in NamedVolumes.WrittenBy(other)
+            from mount in WrittenBy(other)
             where written.Exists(own => own.Volume == mount.Volume && Replaces(task, other, own.Target == mount.Target))
             select $"waiting for task {ObjectNames.Of(other)} to stop, which still uses volume {mount.Volume}";
         return reasons.FirstOrDefault();
     }
+
+    private static IEnumerable<(string Volume, string Target)> WrittenBy(SwarmTask task) =>
+        NamedVolumes.WrittenBy(task).Concat(SkepLabels.Of(task)[SkepLabels.BindNode] is null ? [] : HostBinds.WrittenBy(task.Spec));
 
     // Replicas and services that share a volume on purpose do not wait for each other. A service may be created again under another name.
     private static bool Replaces(SwarmTask task, SwarmTask other, bool isSameTarget) =>

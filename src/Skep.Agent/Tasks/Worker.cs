@@ -28,6 +28,7 @@ internal sealed class Worker : IAsyncDisposable
     private readonly AssignedObjects _objects = new();
     private readonly ConcurrentDictionary<string, TaskManager> _managers = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, SwarmTask> _removing = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, byte> _startedWithoutLeader = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Task, byte> _background = new();
     private readonly CancellationTokenSource _stopping = new();
     private Task? _removingOrphans;
@@ -143,6 +144,16 @@ internal sealed class Worker : IAsyncDisposable
         }
     }
 
+    /// <summary>Starts a prepared task before a manager says so, and without the leader's check of its volumes.</summary>
+    public void StartWithoutLeader(string taskId)
+    {
+        if (_managers.TryGetValue(taskId, out TaskManager? manager))
+        {
+            _startedWithoutLeader[taskId] = 0;
+            manager.Update(new(manager.Current) { DesiredState = TaskState.Running });
+        }
+    }
+
     /// <summary>Removes all tasks, for a node that leaves its cluster; returns when nothing is left of them.</summary>
     public async Task RemoveAllAsync(CancellationToken ct)
     {
@@ -202,10 +213,14 @@ internal sealed class Worker : IAsyncDisposable
             Run(() => stored);
         }
 
+        ImageVolumeWatch? imageVolumes = controller is IImageVolumeController container && Volumes is not null && task.ServiceId.Length > 0
+            ? new(task.Id, container, Volumes, _time)
+            : null;
         TaskManager manager;
         lock (_takingOn)
         {
-            _managers[task.Id] = manager = new(task, controller, hasEnded ? null : endpoint, OnMovedAsync, WhyWaitAsync, _time, _logger);
+            manager = new(task, controller, hasEnded ? null : endpoint, OnMovedAsync, WhyWaitAsync, _time, _logger, imageVolumes);
+            _managers[task.Id] = manager;
         }
         Added?.Invoke(manager);
     }
@@ -271,6 +286,7 @@ internal sealed class Worker : IAsyncDisposable
 
         _removing[id] = new(manager.Current) { DesiredState = TaskState.Remove };
         _managers.TryRemove(id, out _);
+        _startedWithoutLeader.TryRemove(id, out _);
         _reports.Forget(id);
         Run(async () =>
         {
@@ -289,7 +305,7 @@ internal sealed class Worker : IAsyncDisposable
             return reason;
         }
 
-        return Volumes is null ? null : await Volumes.WhyWaitAsync(task, isStarting, ct);
+        return Volumes is null || _startedWithoutLeader.ContainsKey(task.Id) ? null : await Volumes.WhyWaitAsync(task, isStarting, ct);
     }
 
     private static bool IsInterim(TaskStatus status, SwarmTask task) =>

@@ -44,33 +44,35 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
     public async Task<string?> WhyWaitAsync(SwarmTask task, bool isStarting, CancellationToken ct)
     {
         List<string> names = NamedVolumes.MountedBy(task);
-        if (volumes is null || names.Count == 0)
+
+        // Global services have no slots, and use the directories of each node.
+        List<string> paths = task.Slot > 0 ? HostBinds.PathsOf(task.Spec) : [];
+        if (volumes is null || names.Count + paths.Count == 0)
         {
             return null;
         }
-        try
-        {
-            SessionChannel session = await sessions.CurrentAsync(ct).WaitAsync(CallTimeout, time, ct);
-            string reason = await ReportAsync(session.Calls, InspectAsync, ct);
-            return reason.Length > 0 ? reason : null;
-        }
-        catch (RpcException e) when (IsUnsupported(e))
-        {
-            return null;
-        }
-        catch (Exception e) when (e is RpcException or TimeoutException or TaskTemporaryException or ObjectDisposedException)
-        {
-            ct.ThrowIfCancellationRequested();
-            return $"waiting for the check of its volumes: {(e as RpcException)?.Status.Detail ?? e.Message}";
-        }
+        (string reason, string? failure) = await TryReportAsync(InspectAsync, ct);
+        return failure ?? (reason.Length > 0 ? reason : null);
 
         async Task<VolumeReport> InspectAsync()
         {
-            var report = new VolumeReport { TaskId = task.Id, IsStarting = isStarting };
-            foreach (string name in names)
-            {
-                report.Volumes.Add(await volumes.InspectAsync(name, ct));
-            }
+            VolumeReport report = await InspectAllAsync(task.Id, names, ct);
+            report.IsStarting = isStarting;
+            report.BindSources.Add(paths.Count > 0 ? await volumes.InspectPathsAsync(paths, ct) : []);
+            return report;
+        }
+    }
+
+    /// <summary>Tells the leader that a task has written to volumes of its image.</summary>
+    /// <returns>Why the leader does not know yet; null if it does.</returns>
+    public async Task<string?> TryReportWrittenAsync(string taskId, List<ImageVolume> written, CancellationToken ct)
+    {
+        return (await TryReportAsync(InspectAsync, ct)).Failure;
+
+        async Task<VolumeReport> InspectAsync()
+        {
+            VolumeReport report = await InspectAllAsync(taskId, written.Select(static volume => volume.Name), ct);
+            report.ImageVolumes.Add(written);
             return report;
         }
     }
@@ -95,6 +97,34 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
     private static bool IsUnsupported(RpcException e) =>
         e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied
             && !RemovedNode.IsRefusal(e.Status.Detail);
+
+    private async Task<VolumeReport> InspectAllAsync(string taskId, IEnumerable<string> names, CancellationToken ct)
+    {
+        var report = new VolumeReport { TaskId = taskId };
+        foreach (string name in names)
+        {
+            report.Volumes.Add(await volumes!.InspectAsync(name, ct));
+        }
+        return report;
+    }
+
+    private async Task<(string WaitReason, string? Failure)> TryReportAsync(Func<Task<VolumeReport>> inspect, CancellationToken ct)
+    {
+        try
+        {
+            SessionChannel session = await sessions.CurrentAsync(ct).WaitAsync(CallTimeout, time, ct);
+            return (await ReportAsync(session.Calls, inspect, ct), null);
+        }
+        catch (RpcException e) when (IsUnsupported(e))
+        {
+            return ("", null);
+        }
+        catch (Exception e) when (e is RpcException or TimeoutException or TaskTemporaryException or ObjectDisposedException)
+        {
+            ct.ThrowIfCancellationRequested();
+            return ("", $"waiting for the check of its volumes: {(e as RpcException)?.Status.Detail ?? e.Message}");
+        }
+    }
 
     private async Task ReportChangesAsync(CallInvoker calls, ChannelReader<bool> changes, CancellationToken ct)
     {
@@ -143,12 +173,12 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         try
         {
             VolumeInstructions instructions = await SendAsync();
-            bool hasMarked = false;
+            bool hasChanged = instructions.CreatePaths.Count(TryCreate) > 0;
             foreach (VolumeMark mark in instructions.Marks)
             {
-                hasMarked |= await TryMarkAsync(mark, ct);
+                hasChanged |= await TryMarkAsync(mark, ct);
             }
-            return (hasMarked ? await SendAsync() : instructions).WaitReason;
+            return (hasChanged ? await SendAsync() : instructions).WaitReason;
         }
         finally
         {
@@ -158,8 +188,27 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         async Task<VolumeInstructions> SendAsync()
         {
             VolumeReport report = await inspect();
+            foreach (DiskVolume disk in report.Volumes)
+            {
+                disk.IsUnwritable = disk.Identity is null && _unwritable.Contains(disk.Name);
+            }
             return await new V1.Volumes.VolumesClient(calls)
                 .ReportAsync(report, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: ct);
+        }
+    }
+
+    // The engine then rejects the task, and names the path.
+    private bool TryCreate(string path)
+    {
+        try
+        {
+            volumes!.CreatePath(path);
+            return true;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            VolumeLog.NotCreated(logger, path, e.Message);
+            return false;
         }
     }
 

@@ -40,6 +40,17 @@ public sealed record Feature(Version Since)
     /// <summary>Reports of volumes, and the check of their identities. The volume's node needs it.</summary>
     public static Feature VolumeIdentities { get; } = new(Release04);
 
+    /// <summary>
+    /// Pins to binds and to the volumes of images. All managers and the task's node need it, and a service that was
+    /// created without it is pinned only on request.
+    /// </summary>
+    public static Feature FoundData { get; } = new(Release04);
+
+    /// <summary>
+    /// Backups beside readers and through a partition, and moves onto an old copy. The node that has the data needs it.
+    /// </summary>
+    public static Feature ExtendedVolumeSteps { get; } = new(Release04);
+
     /// <summary>Pulling an image before there is a task for it. The node needs it.</summary>
     public static Feature ImagePulls { get; } = new(Release04);
 

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Compose.Model;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Notations;
 using Skep.Specs.Validation;
 using MountType = Docker.Swarmkit.V1.Mount.Types.Type;
@@ -91,7 +92,7 @@ internal sealed class MountKeys
         }
     }
 
-    private static Mount Bind(Mount mount, Setting keys)
+    private static Mount Bind(ServiceDraft service, Mount mount, Setting keys)
     {
         Setting bind = keys["bind"];
         mount.Source = TemplateEscapes.Of(keys["source"]);
@@ -108,7 +109,13 @@ internal sealed class MountKeys
         // Engines before API 1.42 would reject a task that asks them to create the path.
         bool mayBeData = !mount.Readonly
             && !SystemDirectories.Any(system => $"{mount.Source}/".StartsWith(system, StringComparison.Ordinal));
-        if (bind["create_host_path"].Flag ?? (bind.Exists && mayBeData))
+        bool asksToCreate = bind["create_host_path"].Flag ?? (bind.Exists && mayBeData);
+        if (asksToCreate && HostBinds.MayHaveData(mount))
+        {
+            IEnumerable<string> paths = SkepLabels.Requested(service.Spec).CreatedPaths.Append(mount.Source.TrimEnd('/'));
+            service.Spec.Annotations.Labels[SkepLabels.BindCreate.Name] = CsvLine.Join(paths.Distinct().Take(HostBinds.MaxPerTask));
+        }
+        else if (asksToCreate)
         {
             keys.Warning(
                 $"{UserText.Short(mount.Source)} is not created: it must exist on the task's node, and each node has its own data; "
@@ -178,7 +185,7 @@ internal sealed class MountKeys
             case "bind" when keys["source"].Base != PathBase.None:
                 return _relative.Translate(service, keys, mount);
             case "bind":
-                return Bind(mount, keys);
+                return Bind(service, mount, keys);
             case "volume":
                 return Volume(mount, keys);
             case "tmpfs":

@@ -16,10 +16,14 @@ internal static class ClientForm
         {
             spec.Task = Of(spec.Task, isReadOnly);
 
-            // Managers add this label and keep it in updates. Ansible would report it as a difference in every run.
+            // Managers add these labels and keep them in updates. Ansible would report them as a difference in every run.
             if (spec.Annotations?.Labels.GetValueOrDefault(SkepLabels.Ingress.Name) == SkepLabels.ClusterIngress)
             {
                 spec.Annotations.Labels.Remove(SkepLabels.Ingress.Name);
+            }
+            foreach (ServiceLabel label in DataLabels.All)
+            {
+                spec.Annotations?.Labels.Remove(label.Name);
             }
         }
         if (isReadOnly)

@@ -75,6 +75,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
             SpecVersion = SpecVersionOf(tx, spec, null, 0),
             JobStatus = spec.IsJob() ? new() { JobIteration = new(), LastExecution = now } : null,
         };
+        VolumeGroups.AddShared(service.Spec, null, AllSpecs());
         if (!Routes.TryAdmit(service, null, errors))
         {
             return null;
@@ -126,6 +127,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         }
         Service service = ServiceUpdate.Apply(stored, request, SpecVersionOf(tx, wanted, stored, request.ServiceVersion.Index), now);
         service.Meta.Version = request.ServiceVersion.Clone();
+        VolumeGroups.AddShared(service.Spec, had, AllSpecs());
         if (!Routes.TryAdmit(service, stored, errors))
         {
             return null;
@@ -162,6 +164,15 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
     {
         CheckName<Config>(spec.Annotations, "config");
         return Create(new Config { Id = id, Spec = spec.Clone() });
+    }
+
+    // Lazy, because few specs need them.
+    private IEnumerable<ServiceSpec> AllSpecs()
+    {
+        foreach (Service service in tx.List<Service>())
+        {
+            yield return service.Spec;
+        }
     }
 
     private T? Create<T>(T created)

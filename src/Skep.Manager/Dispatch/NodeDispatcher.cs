@@ -99,7 +99,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
     }
 
     /// <summary>Registers a node: stores its description, marks it as ready, and ends its previous session.</summary>
-    /// <exception cref="RpcException">The node is unknown or registers too often, or too many nodes are registering.</exception>
+    /// <exception cref="RpcException">The node is unknown, a clone or registers too often, or too many are registering.</exception>
     internal async Task<NodeSession> RegisterAsync(string nodeId, NodeDescription? description, string? address, CancellationToken ct)
     {
         try
@@ -123,6 +123,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
         {
             throw new RpcException(Refusals.NodeNotFound);
         }
+        await RefuseCloneAsync(nodeId, description, address, ct);
         Sessions.CountRegistration(nodeId, Now);
 
         // From here on, the node counts as alive. Otherwise, the end of its previous session could mark it as down after it was marked as

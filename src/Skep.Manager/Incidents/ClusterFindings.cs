@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Dispatch;
 using Skep.Manager.Health;
 using Skep.Manager.Orchestration;
 using Skep.Manager.VolumeOperations;
@@ -62,6 +63,11 @@ internal static class ClusterFindings
         from found in faults
         select new Finding(Finding.Volume, found.Volume, VolumeDelay, () => Finding.Text(
             found.Volume, $"No task starts, and backups pause, because {found.Fault.Summary}", found.Fault.Advice, "volumes"));
+
+    public static IEnumerable<Finding> OfClones(IEnumerable<StoredClone> clones) =>
+        from clone in clones
+        select new Finding(Finding.ClonedNode, clone.NodeId, TimeSpan.Zero, () => Finding.Text(
+            clone.NodeName, $"The {ClonedNodes.SummaryOf(clone)}", ClonedNodes.Advice, $"nodes/{clone.NodeId}"));
 
     public static IEnumerable<Finding> OfStreams(StreamsFacts streams, IEnumerable<Node> nodes)
     {

@@ -15,6 +15,7 @@ internal sealed record Finding(string Kind, string SubjectId, TimeSpan? Delay, F
     public const string Backup = "backup";
     public const string Volume = "volume";
     public const string Disk = "disk";
+    public const string ClonedNode = "clone";
 
     public static Incident Text(string subject, string summary, string fix, string page) =>
         new() { Subject = subject, Summary = summary, Fix = fix, Page = page };

@@ -34,6 +34,10 @@ public sealed class JobsService(ClusterStore store, TimeProvider time) : V1.Jobs
         JobSchedule state = JobSchedules.Of(service, JobSchedules.Stored.Find(tx, service.Id), now) ?? throw Refusal.Precondition(
             $"{name} is not a scheduled job: {(service.Spec.IsJob() ? "run it again" : "restart it")} with "
             + $"'swarmctl service update --force {name}'");
+        if (state.HasClonedSpecVersion)
+        {
+            throw Refusal.Precondition($"{name} is suspended in a restored clone: resume it with 'swarmctl service update --force {name}'");
+        }
         if (state.Suspended)
         {
             throw Refusal.Precondition($"{name} has no replicas: resume it with 'swarmctl service scale {name}=1'");

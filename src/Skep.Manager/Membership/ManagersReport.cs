@@ -33,6 +33,7 @@ internal static class ManagersReport
             if (view.IsLeading && progress.TryGetValue(member.Id, out MemberProgress? known))
             {
                 shown.LagEntries = known.LagEntries;
+                shown.Recovering = known.IsRecovering;
                 if (!shown.Reachable)
                 {
                     shown.UnreachableSince = Timestamp.FromDateTimeOffset(now - known.Silence);

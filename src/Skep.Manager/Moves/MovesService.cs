@@ -82,7 +82,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
         IEnumerable<TiedTask> tied =
             from task in tx.TasksByNode(nodeId)
             where task.IsWanted() && !task.HasEnded()
-            let volumes = tx.Get<Service>(task.ServiceId) is { } service ? LocalVolumes.TiedTo(service, task) : []
+            let volumes = tx.Get<Service>(task.ServiceId) is { } service ? LocalVolumes.DataOf(service, task) : []
             where volumes.Count > 0
             select new TiedTask { TaskId = task.Id, Name = ObjectNames.ServiceAndSlot(task), Volumes = { volumes } };
         return new()

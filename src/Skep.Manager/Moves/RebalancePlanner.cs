@@ -48,7 +48,7 @@ internal static class RebalancePlanner
 
     // The first of several replicas on one volume name has the data that the service keeps when it is scaled down.
     private static bool IsMovable(Service service, SwarmTask task) =>
-        LocalVolumes.TiedTo(service, task).Count == 0 && (task.Slot != 1 || LocalVolumes.SharedByReplicas(service, task).Count == 0);
+        !LocalVolumes.IsPinned(service, task) && (task.Slot != 1 || LocalVolumes.SharedByReplicas(service, task).Count == 0);
 
     // A node, or the nodes that have the same value for a spread preference.
     private sealed class Group

@@ -138,7 +138,7 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
         {
             _areVolumesDirty = false;
             _dirtyServices.UnionWith(store.Read(static view => view.List<Service>()
-                .Where(static s => LocalVolumes.MountsAny(s.Spec?.Task) || LocalVolumes.MountsAny(s.PreviousSpec?.Task))
+                .Where(static s => LocalVolumes.AreMountedBy(s) || LocalVolumes.MountsAny(s.PreviousSpec?.Task))
                 .Select(static s => s.Id).ToList()));
         }
         MarkServicesOfNodes();

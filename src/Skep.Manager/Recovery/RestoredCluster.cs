@@ -69,7 +69,7 @@ public sealed record RestoredCluster(
         List<Node> dropped = [.. store.Nodes];
         int givenUp = store.Tasks.Count(LostManagers.IsActive);
         store.Nodes.Clear();
-        store.Tasks.Clear();
+        ClonedCluster.SuspendSideEffects(store);
         RestoredVolumes.Reset(store, isClone: true);
         cluster.Id = Ids.New();
         cluster.BlacklistedCertificates.Clear();

@@ -66,6 +66,7 @@ internal sealed class RevisionKeeper(ClusterStore store, Func<WhySnapshot> snaps
                 else
                 {
                     ServiceRevisions.Remove(tx, id);
+                    ServiceData.Stored.Remove(tx, id);
                 }
             }
         }

@@ -1,5 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Scheduling;
+using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.V1;
 
 namespace Skep.Manager.Scheduling;
@@ -19,7 +21,8 @@ internal sealed class VolumePlacement
     public bool PutService(string id, Service? service)
     {
         _services.Remove(id);
-        return service is not null && _services.TryAdd(id, service) && LocalVolumes.MountsAny(service.Spec?.Task);
+        return service is not null && _services.TryAdd(id, service) && service.Spec?.Task?.Container is { } container
+            && (container.Mounts.Count > 0 || LocalVolumes.AreMountedBy(service));
     }
 
     /// <summary>Records a new or changed volume record; one without copies is removed.</summary>
@@ -41,14 +44,18 @@ internal sealed class VolumePlacement
     }
 
     /// <summary>Whether volumes may give a task other requirements than the rest of its service.</summary>
-    public bool Concerns(SwarmTask task) => TiedTo(task).Count > 0 || !FirstDataOf(task).IsEmpty;
+    public bool Concerns(SwarmTask task) =>
+        TiedTo(task).Count > 0 || !FirstDataOf(task).IsEmpty || HostBinds.NodeOf(ServiceOf(task)?.Spec) is not null;
 
     /// <summary>What a task's volumes require of its node.</summary>
-    public VolumeTies TiesOf(SwarmTask task) => VolumeTies.Of(TiedTo(task), NameOf(task), RecordOf);
+    public VolumeTies TiesOf(SwarmTask task) => VolumeTies.Of(TiedTo(task), NameOf(task), RecordOf).WithBindsOf(ServiceOf(task));
 
     /// <summary>The node that a task should get if it can, although its volumes require none.</summary>
-    public VolumeTies PreferenceOf(SwarmTask task, Fleet fleet) =>
-        FirstDataOf(task) is { IsEmpty: false } first ? first : NodeForAllSharers(task, fleet);
+    public VolumeTies PreferenceOf(SwarmTask task, Fleet fleet)
+    {
+        VolumeTies near = FirstDataOf(task) is { IsEmpty: false } first ? first : NodeOfGroup(task);
+        return near.IsEmpty ? NodeForAllSharers(task, fleet) : near;
+    }
 
     /// <summary>A task was placed. Tasks later in the round that share its volumes go to the same node.</summary>
     public void Claim(SwarmTask task, Node node)
@@ -63,6 +70,10 @@ internal sealed class VolumePlacement
     private VolumeTies FirstDataOf(SwarmTask task) => task.Slot == 1 && _services.TryGetValue(task.ServiceId, out Service? service)
         ? VolumeTies.Of(LocalVolumes.SharedByReplicas(service, task), NameOf(task), RecordOf) with { Released = [], Undecided = null }
         : VolumeTies.None;
+
+    // A later service will mount those volumes together with this task's.
+    private VolumeTies NodeOfGroup(SwarmTask task) =>
+        new([.. VolumeTies.Of(SkepLabels.Of(ServiceOf(task)).GroupedVolumes, NameOf(task), RecordOf).Held.Take(1)], []);
 
     // The first task of a volume chooses the node for all services that share it.
     private VolumeTies NodeForAllSharers(SwarmTask task, Fleet fleet)
@@ -98,7 +109,9 @@ internal sealed class VolumePlacement
             ? LocalVolumes.TiedTo(service, task)
             : [];
 
-    private string NameOf(SwarmTask task) => _services.GetValueOrDefault(task.ServiceId)?.Spec?.Annotations?.Name ?? "";
+    private Service? ServiceOf(SwarmTask task) => _services.GetValueOrDefault(task.ServiceId);
+
+    private string NameOf(SwarmTask task) => ServiceOf(task)?.Spec?.Annotations?.Name ?? "";
 
     private StoredVolume? RecordOf(string name) => _claimed.GetValueOrDefault(name) ?? _records.GetValueOrDefault(name);
 }

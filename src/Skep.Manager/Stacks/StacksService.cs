@@ -22,9 +22,6 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     /// <summary>The maximum number of Plan and Deploy calls that run or wait for their turn.</summary>
     internal const int MaxPlans = 16;
 
-    // Each request takes a connection of its own.
-    private const int MaxNodesAsked = 50;
-
     private static readonly TimeSpan NetworkTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan NetworkInterval = TimeSpan.FromMilliseconds(100);
 
@@ -220,7 +217,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         IEnumerable<Node> nodes = all.List<Node>()
             .Where(static node => node.Supports(Feature.VolumeIdentities) && !TaskFacts.IsUnreachable(node))
             .OrderByDescending(node => names.Exists(name => found.On(node.Id, name) is not null));
-        return RefreshVolumes(nodes.Take(MaxNodesAsked), ct);
+        return RefreshVolumes(nodes.Take(NodeVolumes.MaxNodesAsked), ct);
     }
 
     // A stack that was just removed gets its networks back if they are declared as before. Otherwise they must go first.

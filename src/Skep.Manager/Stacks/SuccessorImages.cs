@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Registries;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
@@ -52,7 +53,9 @@ internal sealed class SuccessorImages(ClusterStore store, PullImage pull)
         (Node? node, ContainerSpec? container) = store.Read(view =>
         {
             ServiceSpec? spec = StoredDeployments.Specs.Find(view, StoredDeployments.SpecKeyOf(deployment, (int)takeover.SuccessorStep));
-            string nodeId = StoredVolumes.Find(view, takeover.Volume)?.CopyFor("")?.NodeId ?? "";
+            string predecessorId = deployment.Steps.First(step => takeover.Equals(step.Takeover)).ServiceId;
+            string nodeId = StoredVolumes.Find(view, takeover.Volume)?.CopyFor("")?.NodeId
+                ?? HostBinds.NodeOf(view.Get<Service>(predecessorId)?.Spec) ?? "";
             return (view.Get<Node>(nodeId), StoredLogins.AddTo(view, new() { Spec = spec?.Task }).Spec?.Container);
         });
         if (node is null || container is null || !node.Supports(Feature.ImagePulls))

@@ -21,6 +21,10 @@ internal sealed class TakeoverSteps
         foreach (int service in graph.Order)
         {
             (_awaited[service], _stopped[service]) = ([], []);
+            if (VolumeTakeovers.WhyNotHandedOver(services[service], services) is { } conflict)
+            {
+                graph.Errors[service].Add("task.container.mounts", conflict, StatusCode.FailedPrecondition);
+            }
             foreach (VolumeTakeover takeover in takeovers.Of(services[service]))
             {
                 if (VolumeTakeovers.WhyRefused(takeover, prunes) is { } refusal)

@@ -52,18 +52,38 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapsh
     /// </summary>
     public List<VolumeTakeover> Of(ResolvedService service)
     {
-        IEnumerable<string> added = NamedVolumes.WrittenBy(service.Spec).Select(static mount => mount.Volume)
-            .Except(NamedVolumes.WrittenBy(service.Stored?.Spec).Select(static mount => mount.Volume));
         return
         [
-            .. added.SelectMany(volume => _writers[volume], static (volume, writer) => new VolumeTakeover(writer, volume))
+            .. AddedTo(service).SelectMany(volume => _writers[volume], static (volume, writer) => new VolumeTakeover(writer, volume))
                 .DistinctBy(static takeover => takeover.Predecessor.Id),
         ];
     }
 
+    /// <summary>
+    /// Why a service may not get a volume that another one gives up in the same deployment, or null. Both stay, so nothing
+    /// orders their steps. With different images, they are taken to share files.
+    /// </summary>
+    public static string? WhyNotHandedOver(ResolvedService service, IEnumerable<ResolvedService> declared)
+    {
+        List<string> added = [.. AddedTo(service)];
+        IEnumerable<string> reasons =
+            from other in added.Count > 0 ? declared : []
+            from volume in WrittenBy(other.Stored?.Spec).Except(WrittenBy(other.Spec)).Intersect(added)
+            where ImageReference.ShareRepository(other.Stored!.Spec.Task.Container.Image, service.Spec.Task.Container.Image)
+            select $"service {UserText.Short(other.Name)} writes to volume {volume} until it is updated, and two writers can corrupt it: "
+                + $"stop it first with swarmctl service scale {UserText.Short(other.Name)}=0";
+        return reasons.FirstOrDefault();
+    }
+
+    private static IEnumerable<string> AddedTo(ResolvedService service) => WrittenBy(service.Spec).Except(WrittenBy(service.Stored?.Spec));
+
+    // Volumes by their names, and the directories of a service with one task by their paths.
+    private static IEnumerable<string> WrittenBy(ServiceSpec? spec) => NamedVolumes.WrittenBy(spec).Select(static mount => mount.Volume)
+        .Concat(spec?.Replicated is { Replicas: 1 } ? HostBinds.PathsOf(spec.Task) : []);
+
     // Tasks may have an earlier spec, or still be stopping. A job without a schedule writes only while it has one.
     private static IEnumerable<string> VolumesWrittenBy(Service service, WhySnapshot cluster) =>
         cluster.TasksOf(service.Id).Where(static task => !task.HasEnded()).SelectMany(NamedVolumes.WrittenBy)
-            .Concat(service.Spec.IsJob() && !SkepLabels.Of(service).IsScheduled ? [] : NamedVolumes.WrittenBy(service.Spec))
-            .Select(static mount => mount.Volume).Distinct();
+            .Select(static mount => mount.Volume)
+            .Concat(service.Spec.IsJob() && !SkepLabels.Of(service).IsScheduled ? [] : WrittenBy(service.Spec)).Distinct();
 }

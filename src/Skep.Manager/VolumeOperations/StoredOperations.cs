@@ -36,6 +36,8 @@ internal static class StoredOperations
     public static VolumeOperation Add(WriteTransaction tx, StoredVolumeOperation stored)
     {
         VolumeOperation operation = stored.Operation;
+        stored.OldCopies.Add(operation.Volumes.Where(
+            name => StoredVolumes.Find(tx, name)?.CopyOn(operation.TargetNodeId) is { Released: true, Incomplete: false }));
         Put(tx, stored);
         Change(tx, operation, volume =>
         {
@@ -69,6 +71,17 @@ internal static class StoredOperations
     {
         operation.ReplacedVolume = name;
         StoredVolumes.Put(tx, new() { Name = name, Copies = { NewCopy(tx, operation) } });
+    }
+
+    /// <summary>Records the volume that has got the target's old copy. Nothing uses or moves a released copy.</summary>
+    public static void SetAside(WriteTransaction tx, StoredVolumeOperation stored, string volume, string name)
+    {
+        VolumeOperation operation = stored.Operation;
+        stored.OldCopies.Remove(volume);
+        StoredVolumes.Put(tx, new() { Name = name, Copies = { new StoredVolumeCopy(NewCopy(tx, operation)) { Released = true } } });
+        operation.Warnings.Add(
+            $"the old copy on {VolumeChecks.NameOf(tx, operation.TargetNodeId)} is kept as volume {name}; to delete it: swarmctl volume "
+            + $"rm {name}");
     }
 
     /// <summary>Makes the target's copies the ones in use, and lets the tasks start.</summary>

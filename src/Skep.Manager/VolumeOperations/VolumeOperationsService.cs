@@ -94,7 +94,7 @@ public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperatio
         WriteAsync(tx => BackupSchedules.Remove(tx, request.Volume));
 
     public override Task<BackupScheduleList> ListSchedules(ListBackupSchedulesRequest request, ServerCallContext context) =>
-        Task.FromResult(new BackupScheduleList { Schedules = { _store.Read(BackupSchedules.All) } });
+        Task.FromResult(new BackupScheduleList { Schedules = { _store.Read(BackupSchedules.WithGaps) } });
 
     public override async Task<BackupSnapshotList> ListSnapshots(ListBackupSnapshotsRequest request, ServerCallContext context)
     {
@@ -115,6 +115,7 @@ public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperatio
             : VolumeChecks.NodeOf(view, volume).Id);
         VolumeStep step = _store.Read(view => VolumeSessionSteps.InRepository(view, repository, volume));
         step.Action = action;
+        step.MustExist = _store.Read(view => BackupSchedules.HasSnapshotsIn(view, volume, repository));
         try
         {
             using IVolumeSession session = await _open(nodeId, new() { Volume = volume }, ct);

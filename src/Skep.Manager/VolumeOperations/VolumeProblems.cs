@@ -15,7 +15,7 @@ internal static class VolumeProblems
 
     public static List<string> Of(IStoreView view, DateTimeOffset now)
     {
-        List<BackupSchedule> schedules = BackupSchedules.All(view);
+        List<BackupSchedule> schedules = BackupSchedules.WithGaps(view);
         HashSet<(string, string)> named = [.. schedules.Select(static s => (s.Volume, s.Error))];
         List<string> problems =
         [
@@ -44,7 +44,7 @@ internal static class VolumeProblems
         _ => null,
     };
 
-    /// <summary>Null if the latest backup has succeeded, and the next is not overdue.</summary>
+    /// <summary>Null if the latest backup has succeeded, the next is not overdue, and it has no gap.</summary>
     public static string? Of(BackupSchedule schedule, DateTimeOffset now)
     {
         string? problem = schedule.SuspendedBecause.Length > 0 ? $"is suspended, because {schedule.SuspendedBecause}; check its data"
@@ -52,7 +52,11 @@ internal static class VolumeProblems
             : schedule.OverdueAt.ToDateTimeOffset() <= now ? "is overdue; see swarmctl volume operations"
             : null;
         string command = schedule.Volume == VolumeBackups.Cluster ? "cluster backup --now" : $"volume backup {schedule.Volume}";
-        return problem is null ? null : $"the backup of {VolumeBackups.Subject(schedule.Volume)} {problem}. "
+        if (problem is null)
+        {
+            return schedule.Gap.Length > 0 ? $"the backup of {VolumeBackups.Subject(schedule.Volume)} {schedule.Gap}" : null;
+        }
+        return $"the backup of {VolumeBackups.Subject(schedule.Volume)} {problem}. "
             + $"Last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}. To run it: swarmctl {command}";
     }
 }

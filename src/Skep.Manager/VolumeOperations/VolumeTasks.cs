@@ -49,14 +49,16 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
         return group;
     }
 
-    /// <summary>Only pinned tasks can be stopped for an operation.</summary>
+    /// <summary>Only pinned tasks can be stopped for an operation, and only if that deletes none of the data.</summary>
     public void CheckPinned()
     {
+        CheckImageVolumes();
+
         // A job's next run could write between two checks.
         IEnumerable<SwarmTask> writers = view.List<Service>().Where(IsJob).Select(static job => LocalVolumes.NextTask(job, slot: 1))
             .Where(t => LocalVolumes.MountedBy(t).Any(operation.Volumes.Contains))
             .Concat(All.Where(t => t.NodeId == operation.NodeId && t.IsWanted() && !t.HasEnded()));
-        if (writers.FirstOrDefault(t => !IsPinned(t) && view.Get<Service>(t.ServiceId) is not null) is { } task)
+        if (writers.FirstOrDefault(t => !IsPinned(t) && !MayKeepReading(t) && view.Get<Service>(t.ServiceId) is not null) is { } task)
         {
             throw Refusal.Precondition(
                 $"service {task.ServiceAnnotations?.Name} uses the volume but is not pinned to it: it is global, has several tasks on one "
@@ -86,10 +88,7 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
     {
         bool moves = operation.Kind == VolumeOperation.Types.Kind.Move;
         CheckPinned();
-        if (moves && GroupOf(view, operation.Volumes[0]).Except(operation.Volumes).FirstOrDefault(HasCopyElsewhere) is { } added)
-        {
-            throw Refusal.Precondition($"a service has also mounted volume {added} meanwhile; start the move again");
-        }
+        CheckGroup();
 
         // Otherwise the successor is not the task that will run, or nothing that runs is stopped.
         return WhyJobsRun() ?? Pinned
@@ -100,6 +99,7 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
     public string? WhyNotStopped()
     {
         CheckPinned();
+        CheckGroup();
         return All.Find(t => !t.HasEnded() && (t.IsWanted()
             ? t.DesiredState > TaskState.Ready && IsPinned(t) && !(IgnoresNode && t.JobIteration is not null)
             : t.NodeId == operation.NodeId && NodeState.Holds(t) && !IgnoresNode)) switch
@@ -123,7 +123,7 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
         && All.Exists(t => t.NodeId == operation.TargetNodeId && !t.HasEnded()) ? "removing the prepared tasks" : null;
 
     private static IEnumerable<Service> ServicesWithVolumes(IStoreView view) =>
-        view.List<Service>().Where(static s => LocalVolumes.MountsAny(s.Spec?.Task) && !s.Spec!.IsGlobal());
+        view.List<Service>().Where(static s => LocalVolumes.AreMountedBy(s) && !s.Spec!.IsGlobal());
 
     private static IEnumerable<SwarmTask> NextTasks(IStoreView view, Service service) => view.TasksByService(service.Id)
         .Where(static t => t.IsWanted()).Select(static t => t.Slot).DefaultIfEmpty(1UL).Distinct()
@@ -132,6 +132,37 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
     private static bool IsJob(Service service) => service.Spec is { ReplicatedJob: not null } or { GlobalJob: not null };
 
     private static string NameOf(SwarmTask task) => ObjectNames.ServiceAndSlot(task);
+
+    // A task may write to a volume of its image for the first time while it stops.
+    private void CheckGroup()
+    {
+        if (operation.Kind == VolumeOperation.Types.Kind.Move
+            && GroupOf(view, operation.Volumes[0]).Except(operation.Volumes).FirstOrDefault(HasCopyElsewhere) is { } added)
+        {
+            throw Refusal.Precondition($"a service has also mounted volume {added} meanwhile; start the move again");
+        }
+    }
+
+    // Users take such a path for a part of the volume, as with a database that is mounted one level too high.
+    private void CheckImageVolumes()
+    {
+        IEnumerable<string> refusals =
+            from serviceId in Pinned.Select(static task => task.ServiceId).Distinct()
+            let service = view.Get<Service>(serviceId)!
+            from path in ServiceData.UnkeptPaths(view, service)
+            from target in operation.Volumes.SelectMany(volume => BackupGaps.TargetsOf(service, volume))
+            where ImageVolumes.IsInside(path, target) || ImageVolumes.IsInside(target, path)
+            select $"service {service.Spec.Annotations.Name} writes to {UserText.Short(path)}, a volume of its image that is deleted when "
+                + $"its task stops for this; see swarmctl service why {service.Spec.Annotations.Name}";
+        if (refusals.FirstOrDefault() is { } refusal)
+        {
+            throw Refusal.Precondition(refusal);
+        }
+    }
+
+    private bool MayKeepReading(SwarmTask task) => operation.Kind == VolumeOperation.Types.Kind.Backup
+        && !NamedVolumes.WrittenBy(task).Any(mount => operation.Volumes.Contains(mount.Volume))
+        && view.Get<Node>(operation.NodeId)?.Supports(Feature.ExtendedVolumeSteps) == true;
 
     private bool HasCopyElsewhere(string volume) =>
         StoredVolumes.Find(view, volume)?.CopyFor("") is { } copy && copy.NodeId != operation.TargetNodeId;

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Connections;
+using Skep.Manager.Orchestration;
 using Skep.V1;
 
 namespace Skep.Manager.Volumes;
@@ -8,6 +9,9 @@ namespace Skep.Manager.Volumes;
 /// <summary>Inspects and deletes volumes through agents, and has them pull the images of a volume's next tasks.</summary>
 internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
 {
+    /// <summary>How many nodes one decision asks for their data. Each request takes a connection of its own.</summary>
+    public const int MaxNodesAsked = 50;
+
     // Longer than the agent waits for its engine.
     private static readonly TimeSpan DeleteTimeout = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan InspectTimeout = TimeSpan.FromSeconds(20);
@@ -45,6 +49,18 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
     /// <summary>Has nodes report their volumes now. For one that does not respond in time, its last report counts.</summary>
     public Task RefreshAsync(IEnumerable<Node> nodes, CancellationToken ct) =>
         Task.WhenAll(nodes.Select(node => _nodes.SendAsync(node, new() { ReportVolumes = true }, RefreshTimeout, ct)));
+
+    /// <inheritdoc cref="FindDirectories"/>
+    public async Task<BindSearch> FindDirectoriesAsync(List<Node> nodes, IEnumerable<string> paths, CancellationToken ct)
+    {
+        var request = new BindSourceList { Paths = { paths.Select(static path => new BindSource { Path = path }) } };
+        List<Node> asked = [.. nodes.Where(static n => n.Supports(Feature.FoundData) && !TaskFacts.IsUnreachable(n)).Take(MaxNodesAsked)];
+        BindSourceList?[] responses = await Task.WhenAll(asked.Select(
+            async node => (await _nodes.SendAsync(node, new() { InspectPaths = request }, RefreshTimeout, ct)).End?.Paths));
+        return new(
+            WithData: [.. asked.Where((_, i) => responses[i]?.Paths.Any(static path => path.HasData) == true)],
+            IsComplete: responses.Count(static response => response is not null) == nodes.Count);
+    }
 
     /// <returns>Why the node does not have the image; null if it does.</returns>
     public async Task<string?> PullAsync(Node node, PullImageRequest request, TimeSpan timeout, CancellationToken ct) =>

@@ -5,6 +5,7 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 
@@ -36,7 +37,7 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
     public bool Note(StoreChange change) => change.Object switch
     {
         SwarmTask task when LocalVolumes.MountsAny(task.Spec) => _slots.Add((task.ServiceId, task.Slot)),
-        Service service when LocalVolumes.MountsAny(service.Spec?.Task) => _services.Add(service.Id),
+        Service service when LocalVolumes.AreMountedBy(service) => _services.Add(service.Id),
         Node node when change.Old is Node old && TaskFacts.IsUnreachable(old) && !TaskFacts.IsUnreachable(node) =>
             _returnedNodes.Add(node.Id),
         Resource resource when StoredVolumes.Inventories.Read(resource) is (string nodeId, VolumeReport report) =>
@@ -120,10 +121,15 @@ internal sealed partial class VolumeAdopter(ClusterStore store, ILogger logger)
         return all.Where(static t => t.DesiredState < TaskState.Remove)
             .Where(static t => Succession.Of(t)?.Cause != HandoverCause.Volume || t.DesiredState == TaskState.Running)
             .SelectMany(t => LocalVolumes.TiedTo(service!, t), static (task, volume) => (Task: task, Volume: volume))
+            .Where(tie => tie.Task.NodeId.Length == 0 || !Follows(service!, tie.Volume))
             .GroupBy(static tie => tie.Volume, static tie => tie.Task, (volume, tasks) => new Finding(service!, volume, [.. tasks]))
             .Where(finding => store.Read(view => RecordOf(view, finding.Volume) is var record
                 && Review(view, finding, record, now) != record));
     }
+
+    // Replicas that ran on other nodes before they followed a volume say nothing about where its data is.
+    private static bool Follows(Service service, string volume) =>
+        !NamedVolumes.HasOneTask(service.Spec) && SkepLabels.Of(service).GroupedVolumes.Contains(volume);
 
     private void Log(string service, StoredVolume before, StoredVolume after)
     {

@@ -10,13 +10,17 @@ using Skep.V1;
 
 namespace Skep.Manager.Volumes;
 
+/// <summary>Asks nodes whether they have data in any of these directories.</summary>
+internal delegate Task<BindSearch> FindDirectories(List<Node> nodes, IEnumerable<string> paths, CancellationToken ct);
+
 /// <summary>
 /// Stores what nodes report of their disks, applies <see cref="CopyReview"/>, and decides whether a task may start.
 /// </summary>
-internal sealed partial class VolumeChecker(ClusterStore store, TimeProvider time, ILogger logger)
+internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories search, TimeProvider time, ILogger logger)
 {
     private const int MaxReportBytes = 1024 * 1024;
     private const int MaxTextChars = 256;
+    private const int MaxPathChars = 4_096;
 
     /// <exception cref="StoreException">This manager does not lead.</exception>
     public async Task<VolumeInstructions> ReportAsync(string nodeId, VolumeReport report, CancellationToken ct)
@@ -28,8 +32,7 @@ internal sealed partial class VolumeChecker(ClusterStore store, TimeProvider tim
         Node node = store.Read(view => view.Get<Node>(nodeId)) ?? throw Refusal.NotFound($"node {nodeId} not found");
         if (report.TaskId.Length > 0)
         {
-            await ReviewAsync(node, report.Volumes, ct);
-            return store.Read(view => Instruct(view, node, report));
+            return await CheckTaskAsync(node, report, ct);
         }
         await ReviewAsync(node, [.. report.Volumes, .. store.Read(view => FindAbsent(view, nodeId, report))], ct);
         if (!report.Equals(store.Read(view => StoredVolumes.Inventories.Find(view, nodeId))))
@@ -37,6 +40,25 @@ internal sealed partial class VolumeChecker(ClusterStore store, TimeProvider tim
             await store.UpdateAsync(tx => PutInventory(tx, nodeId, report), ct);
         }
         return store.Read(view => Instruct(view, node, report));
+    }
+
+    private async Task<VolumeInstructions> CheckTaskAsync(Node node, VolumeReport report, CancellationToken ct)
+    {
+        if (report.ImageVolumes.Count > 0)
+        {
+            await store.UpdateAsync(tx => ImageVolumeAdoption.Write(tx, node, report, time.GetUtcNow().ToTimestamp()), ct);
+        }
+        var ofBinds = new VolumeInstructions();
+        if (store.Read(view => BindReview.Of(view, node, report)) is { } binds)
+        {
+            List<Node> others = store.Read(binds.NodesToSearch);
+            BindSearch found = others.Count == 0 ? BindSearch.None : await search(others, binds.Paths, ct);
+            await store.UpdateAsync(tx => BindReview.Of(tx, node, report)?.Write(tx, found, ofBinds), ct);
+        }
+        await ReviewAsync(node, report.Volumes, ct);
+        VolumeInstructions instructions = store.Read(view => Instruct(view, node, report));
+        instructions.MergeFrom(ofBinds);
+        return instructions;
     }
 
     // Changes the records that disagree with a node's disk.
@@ -77,10 +99,18 @@ internal sealed partial class VolumeChecker(ClusterStore store, TimeProvider tim
         {
             throw Refusal.Invalid($"a report may have {NamedVolumes.MaxReported} volumes and {MaxReportBytes} bytes at most");
         }
+        if (report.BindSources.Count > HostBinds.MaxPerTask || report.ImageVolumes.Count > ImageVolumes.MaxPerService
+            || !report.ImageVolumes.All(IsValidOfImage))
+        {
+            throw Refusal.Invalid("a task's report has too many binds or volumes of its image, or an invalid one");
+        }
         if (!report.Volumes.All(IsValid))
         {
             throw Refusal.Invalid($"a volume's report has an invalid identity, or a text of more than {MaxTextChars} characters");
         }
+
+        static bool IsValidOfImage(ImageVolume volume) =>
+            NamedVolumes.IsAnonymous(volume.Name) && volume.Path is ['/', ..] and { Length: <= MaxPathChars };
 
         static bool IsValid(DiskVolume disk) =>
             disk.Identity is null or { Generation: < long.MaxValue, Id.Length: <= Ids.Length, SupersededBy.Length: <= MaxTextChars }
@@ -114,13 +144,19 @@ internal sealed partial class VolumeChecker(ClusterStore store, TimeProvider tim
         foreach (DiskVolume disk in report.Volumes)
         {
             if (StoredVolumes.Find(view, disk.Name) is { } volume
-                && new CopyReview(node, disk).FindMark(volume) is { } identity)
+                && new CopyReview(node, disk).FindMark(volume) is { } identity
+                && !(identity.IsSuperseded && IsPinnedDirectory(view, volume, disk)))
             {
                 instructions.Marks.Add(new VolumeMark { Volume = disk.Name, Identity = identity });
             }
         }
         return instructions;
     }
+
+    // Nodes that share an engine see one directory.
+    private static bool IsPinnedDirectory(IStoreView view, StoredVolume volume, DiskVolume disk) =>
+        disk.DirectoryKey.Length > 0 && volume.CopyFor("") is { } pinned
+        && StoredVolumes.Inventories.Find(view, pinned.NodeId)?.Volumes.Any(other => other.DirectoryKey == disk.DirectoryKey) == true;
 
     private static string? WhyWait(IStoreView view, Node node, VolumeReport report)
     {

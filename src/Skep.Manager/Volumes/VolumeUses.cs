@@ -20,7 +20,7 @@ internal sealed class VolumeUses
             tasks.Where(static t => t.DesiredState < TaskState.Remove).ToLookup(static t => t.ServiceId, static t => t.Slot);
 
         // A service without tasks still has its first slot.
-        _services = all.List<Service>().Where(static s => LocalVolumes.MountsAny(s.Spec?.Task))
+        _services = all.List<Service>().Where(LocalVolumes.AreMountedBy)
             .SelectMany(
                 s => slots[s.Id].DefaultIfEmpty(1UL).Distinct().SelectMany(n => LocalVolumes.MountedBy(LocalVolumes.NextTask(s, n))),
                 static (service, volume) => (Service: service, Volume: volume))

@@ -36,7 +36,7 @@ internal sealed class VolumeView(IStoreLists all)
             Since = copy.Since,
             Fault = VolumeFaults.NameOf(copy, node),
             Unchecked = !_doManagersCheck || node?.Supports(Feature.VolumeIdentities) == false
-                || disk?.Error.Length > 0,
+                || disk is { Error.Length: > 0 } or { IsUnwritable: true },
         };
         if (disk is { HasSizeBytes: true })
         {

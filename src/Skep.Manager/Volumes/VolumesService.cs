@@ -24,7 +24,10 @@ public sealed partial class VolumesService(
     private const int PageSize = 5_000;
     private const int MaxFailuresShown = 5;
 
-    private readonly VolumeChecker _checker = new(store, time, logger);
+    private VolumeChecker Checker => new(store, FindDirectories, time, logger);
+
+    /// <summary>Finds nothing if there are no agents to ask.</summary>
+    internal FindDirectories FindDirectories { get; init; } = static (_, _, _) => Task.FromResult(BindSearch.None);
 
     /// <summary>Asks a node what it has under a volume's name. Returns null if there are no agents to ask.</summary>
     internal Func<Node, string, CancellationToken, Task<DiskVolume?>> InspectOnNode { get; init; } =
@@ -63,7 +66,7 @@ public sealed partial class VolumesService(
     {
         try
         {
-            return await _checker.ReportAsync(context.Caller().NodeId, request, context.CancellationToken);
+            return await Checker.ReportAsync(context.Caller().NodeId, request, context.CancellationToken);
         }
         catch (StoreException e)
         {

@@ -7,6 +7,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Sites.Claims;
 using Skep.Manager.Volumes;
+using Skep.Specs.Labels;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
@@ -66,18 +67,31 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
                 : admission.UpdateService(
                     new() { ServiceId = planned.ServiceId, ServiceVersion = present.Service?.Meta.Version, Spec = spec });
         });
-        SpecPlan plan = ServicePlans.Describe(present!.Service?.Spec, spec, errors, nodes);
+        SpecPlan plan = ServicePlans.Describe(present!.Service?.Spec, WithVolumeGroupOf(admitted, spec), errors, nodes);
         plan.Warnings.Add(routeWarnings);
         if (admitted is not null)
         {
             NotePorts(admitted);
             plan.Warnings.Add(ServiceWarnings.OfInactiveLabels(admitted));
             plan.Warnings.Add(SameDataWarnings.Of(_tx, present.Service?.Spec, admitted));
+            plan.Warnings.Add(store.Read(_ => new DataNotes(_tx, admitted).Risks().ToList())
+                .Select(static risk => new SpecProblem { Field = "task.container.mounts", Message = $"{risk.Summary}. {risk.Mend}" }));
             var trial = FitTrial.Of(store, present, spec, now, _tx);
             plan.ReplacesTasks = trial.ReplacesTasks;
             plan.Fit = fleet.TryRead(static f => f) is null ? null : trial.Run(fleet, _usage, reserves: !isLast);
         }
         return plan;
+    }
+
+    private static ServiceSpec WithVolumeGroupOf(Service? admitted, ServiceSpec spec)
+    {
+        if (SkepLabels.Of(admitted)[SkepLabels.VolumeGroup] is not { } group)
+        {
+            return spec;
+        }
+        ServiceSpec copy = spec.Clone();
+        copy.Annotations.Labels[SkepLabels.VolumeGroup.Name] = group;
+        return copy;
     }
 
     private List<string> PublishersOf(uint port)

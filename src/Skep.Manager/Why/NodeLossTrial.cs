@@ -84,7 +84,7 @@ internal sealed class NodeLossTrial(ClusterStore store, WhySnapshot cluster)
     {
         null => (Outcome.Stops, "it belongs to no service"),
         var service when service.Spec.IsGlobal() => (Outcome.Stops, "its service is global"),
-        var service when LocalVolumes.TiedTo(service, task) is { Count: > 0 } volumes =>
+        var service when LocalVolumes.DataOf(service, task) is { Count: > 0 } volumes =>
             (Outcome.Pinned, $"pinned to volume {string.Join(", ", volumes)}"),
         _ when ServiceDefaults.RestartConditionOf(task.Spec) == RestartPolicy.Types.RestartCondition.None =>
             (Outcome.Stops, "its restart policy allows no replacement"),

@@ -19,7 +19,16 @@ internal static class ScheduleExplainer
     /// <summary>The reasons, worst first.</summary>
     public static IEnumerable<Reason> Explain(JobSchedule schedule, string name)
     {
-        if (schedule.Suspended)
+        if (schedule.HasClonedSpecVersion)
+        {
+            yield return new()
+            {
+                Kind = Kind.Schedule,
+                Summary = "its schedule is suspended, because the cluster was restored as a new one, and the original may still run it",
+                Mend = $"swarmctl service update --force {name}",
+            };
+        }
+        else if (schedule.Suspended)
         {
             yield return new()
             {

@@ -77,6 +77,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             Mend = $"Upgrade all managers, then run swarmctl service update {service.Spec.Annotations.Name}",
         }));
         explanation.Reasons.Add(UnservedUses(service));
+        explanation.Reasons.Add(cluster.DataNotesOf(service));
         return explanation;
     }
 

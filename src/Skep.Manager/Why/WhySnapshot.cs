@@ -59,6 +59,13 @@ internal sealed class WhySnapshot(
     public VolumeTies VolumesOf(SwarmTask task) =>
         store.Read(view => StoredVolumes.TiesOf(view, view.Get<Service>(task.ServiceId), task));
 
+    /// <summary>What pins a service besides named volumes, and which of its data a new task would not find.</summary>
+    public List<Reason> DataNotesOf(Service service) => store.Read(view =>
+    {
+        var notes = new Volumes.DataNotes(view, service);
+        return notes.Risks().Concat(notes.Pins()).ToList();
+    });
+
     /// <summary>The operation on a volume that keeps a task from starting, or null.</summary>
     public VolumeHold? HoldOf(SwarmTask task) => store.Read(view => VolumeHolds.Of(view, task));
 

@@ -117,6 +117,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
                     .. NodeAgent.DisplayLabels, .. _upgrade.Labels, .. NodeServices.Labels(options), .. _dataPath.State.Labels,
                     .. edge?.Labels ?? [], .. HostAccessFlag.Labels(options.AllowHostAccess),
                     new(NodeTraits.DiskLabel, disk), new(SkepMark.EngineLabel, SkepMark.Version),
+                    new(SkepMark.BootLabel, Linux.BootId.OfMachine),
                 ],
                 GenericResources = [.. GenericResourceFlag.Parse(options.GenericResources)],
                 DataPlaneSocket = options.DataPlaneSocket,
@@ -228,7 +229,14 @@ internal sealed partial class AgentHost : IAsyncDisposable
         Task first = await Task.WhenAny(parts);
         await ending.CancelAsync();
         await Task.WhenAll(parts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await first;
+        try
+        {
+            await first;
+        }
+        catch (NodeClonedException e)
+        {
+            throw CloneMark.Write(_options.StateDirectory, e.Message);
+        }
     }
 
     // Rules that nothing updates would keep capturing published ports.

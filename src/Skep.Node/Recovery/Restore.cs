@@ -279,6 +279,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         EventId = 2314,
         Level = LogLevel.Warning,
         Message = "This is a new cluster with its own ID, root CA and join tokens; cluster {OldClusterId} can keep running. "
-            + "All nodes must join again, and {GivenUp} tasks that were running are replaced")]
+            + "All nodes must join again, and {GivenUp} tasks that were running are replaced. Scheduled jobs are suspended, ACME is "
+            + "off, and there are no alert receivers or backup schedules")]
     private static partial void LogAsNew(ILogger logger, string oldClusterId, int givenUp);
 }

@@ -32,9 +32,16 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
                 : null;
         }
         string name = NameOf(held, stateOf);
-        string where = $"volume {held.Volume} is on node {name}";
-        string release = $"To start with an empty volume on another node: swarmctl volume release {held.Volume}";
-        string restore = $"If the node is lost, restore a backup: swarmctl volume restore {held.Volume} --replace --node NODE.";
+        bool isVolume = held.BoundBy is null;
+        string where = isVolume ? $"volume {held.Volume} is on node {name}" : $"directory {UserText.Short(held.Volume)} is on node {name}";
+        string release = isVolume
+            ? $"To start with an empty volume on another node: swarmctl volume release {held.Volume}"
+            : BindAdvice.Leave(held.BoundBy!);
+        string restore =
+            isVolume ? $"If the node is lost, restore a backup: swarmctl volume restore {held.Volume} --replace --node NODE. " : "";
+        string rejoined = isVolume
+            ? $"If the machine has rejoined, or another node has the data: swarmctl volume release {held.Volume} --to NODE. "
+            : "";
         if (task.Volumes.Held.FirstOrDefault(other => other.NodeId != held.NodeId) is { } apart)
         {
             return new(
@@ -43,17 +50,14 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
         }
         if (stateOf(held.NodeId) is not { } node)
         {
-            return new(
-                $"{where}, which was removed from the cluster",
-                $"If the machine has rejoined, or another node has the data: swarmctl volume release {held.Volume} --to NODE. "
-                + $"{restore} {release}");
+            return new($"{where}, which was removed from the cluster", rejoined + restore + release);
         }
         if (!Feasibility.IsReady(node.Node))
         {
             string state = StateOf(node.Node);
-            string start = state is "drained" or "paused" ? $"To continue with the data: swarmctl node activate {name}."
-                : $"Start swarmd on {name}, and the task continues with its data. {restore}";
-            return new($"{where}, which is {(state == "unknown" ? "not registered yet" : state)}", $"{start} {release}");
+            string start = state is "drained" or "paused" ? $"To continue with the data: swarmctl node activate {name}. "
+                : $"Start swarmd on {name}, and the task continues with its data. {rejoined}{restore}";
+            return new($"{where}, which is {(state == "unknown" ? "not registered yet" : state)}", start + release);
         }
         if (task.Volumes.Released.FirstOrDefault(old => old.NodeId == held.NodeId) is { } stale)
         {

@@ -1,9 +1,15 @@
+using Docker.Swarmkit.V1;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Scheduling;
 
 /// <summary>A volume's data on one node.</summary>
-public sealed record VolumeOnNode(string Volume, string NodeId, string NodeName);
+public sealed record VolumeOnNode(string Volume, string NodeId, string NodeName)
+{
+    /// <summary>Set if the data is a directory that this service binds. <see cref="Volume"/> is then its path.</summary>
+    public string? BoundBy { get; init; }
+}
 
 /// <summary>What the records of a task's volumes require of its node. Pure.</summary>
 /// <param name="Held">The copies that the task needs. It can run only if all are on one node.</param>
@@ -44,6 +50,17 @@ public sealed record VolumeTies(IReadOnlyList<VolumeOnNode> Held, IReadOnlyList<
             }
         }
         return new(held, released) { Undecided = undecided };
+    }
+
+    /// <summary>The same, with the directories that pin a service.</summary>
+    public VolumeTies WithBindsOf(Service? service)
+    {
+        if (HostBinds.NodeOf(service?.Spec) is not { } nodeId)
+        {
+            return this;
+        }
+        string path = HostBinds.PathsOf(service!.Spec.Task)[0];
+        return this with { Held = [new(path, nodeId, nodeId) { BoundBy = service.Spec.Annotations.Name }, .. Held] };
     }
 
     /// <summary>Whether the task may run on a node.</summary>

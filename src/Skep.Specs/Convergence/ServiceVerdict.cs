@@ -81,8 +81,13 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
         return verdict with { _trend = trend, _since = since, _rolledBack = rolledBack };
     }
 
-    private static bool HasSpec(Service service, ServiceSpec spec) => service.Spec.Equals(
-        SkepLabels.Of(service).Autoscaling is null ? spec : new ServiceSpec(spec) { Replicated = service.Spec.Replicated });
+    // What managers change by themselves, the data labels and an autoscaled count, is not another change.
+    private static bool HasSpec(Service service, ServiceSpec requested)
+    {
+        ServiceSpec spec = DataLabels.CopyTo(requested, service.Spec);
+        bool isAutoscaled = SkepLabels.Of(service).Autoscaling is not null;
+        return service.Spec.Equals(isAutoscaled ? new ServiceSpec(spec) { Replicated = service.Spec.Replicated } : spec);
+    }
 
     private static bool IsRollback(Service service) =>
         service.UpdateStatus?.State is State.RollbackStarted or State.RollbackPaused or State.RollbackCompleted;

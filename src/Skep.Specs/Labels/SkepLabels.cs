@@ -30,6 +30,12 @@ public readonly struct SkepLabels
     /// <summary>The value of <see cref="EngineApi"/>.</summary>
     public const string ReadOnlyApi = "read-only";
 
+    /// <summary>The value of <see cref="ImageVolumes"/> with which a service from an earlier release asks to keep them.</summary>
+    public const string Keep = "keep";
+
+    /// <summary>The value of <see cref="BindNode"/> that lets the next task choose the node again.</summary>
+    public const string AnyNode = "any";
+
     private static readonly List<ServiceLabel> Rows = [];
 
     // A new label needs one row here, at a level above those of the last release, and one in docs/reference/labels.md.
@@ -75,6 +81,28 @@ public readonly struct SkepLabels
         Validate: static value => value == PerNode ? null
             : $"label skep.volumes is {UserText.Quote(UserText.Short(value))}: expected {PerNode}, which lets volumes start empty on "
             + "any node; without the label, tasks stay with their volumes"));
+
+    /// <summary>The volumes of its image that the service keeps. Managers write it once a task has written to one.</summary>
+    public static readonly ServiceLabel ImageVolumes = Row(new(
+        "skep.image-volumes", Level: 0,
+        Validate: static value => value == Keep ? null : ListLabel.Validate("skep.image-volumes", value, KeptVolume.Parse)));
+
+    /// <summary>The ID of the node whose directories the tasks bind. Managers set it at the first start.</summary>
+    public static readonly ServiceLabel BindNode = Row(new(
+        "skep.bind-node", Level: 0, ReplacesTasks: true,
+        Validate: static value => value.Length is > 0 and <= Ids.Length && value.All(char.IsAsciiLetterOrDigit) ? null
+            : $"label skep.bind-node is {UserText.Quote(UserText.Short(value))}: expected an ID from swarmctl node ls, or {AnyNode}"));
+
+    /// <summary>The sources of binds that are created if they are missing at the first start. Compose files set it.</summary>
+    public static readonly ServiceLabel BindCreate = Row(new(
+        "skep.bind-create", Level: 0, Validate: static value => ListLabel.Validate("skep.bind-create", value, static path => path)));
+
+    /// <summary>
+    /// The volumes that belong on one node with the service. Those that it mounts pin all its replicas, and the others
+    /// guide the placement of its first task. Managers set it.
+    /// </summary>
+    public static readonly ServiceLabel VolumeGroup = Row(new(
+        "skep.volume-group", Level: 0, Validate: static value => ListLabel.Validate("skep.volume-group", value, static name => name)));
 
     /// <summary>Limits the Engine API that a task gets by binding the engine's socket.</summary>
     public static readonly ServiceLabel EngineApi = Row(new(
@@ -154,6 +182,16 @@ public readonly struct SkepLabels
 
     /// <summary>Whether named volumes may start empty on any node.</summary>
     public bool HasPerNodeVolumes => this[Volumes] is not null;
+
+    /// <summary>The entries of <see cref="ImageVolumes"/>.</summary>
+    public IReadOnlyList<KeptVolume> KeptVolumes =>
+        this[ImageVolumes] is { } value and not Keep ? ListLabel.Parse(value, KeptVolume.Parse) : [];
+
+    /// <summary>The paths in <see cref="BindCreate"/>.</summary>
+    public IReadOnlyList<string> CreatedPaths => ListLabel.Parse(this[BindCreate], static path => path);
+
+    /// <summary>The volumes in <see cref="VolumeGroup"/>.</summary>
+    public IReadOnlyList<string> GroupedVolumes => ListLabel.Parse(this[VolumeGroup], static name => name);
 
     /// <summary>The built-in services that the containers may reach.</summary>
     public IReadOnlyList<BuiltInService> Used => BuiltInService.Parse(this[Uses]);

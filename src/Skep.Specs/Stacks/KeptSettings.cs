@@ -7,8 +7,13 @@ namespace Skep.Specs.Stacks;
 internal static class KeptSettings
 {
     /// <summary>The spec to store. It equals the stored spec, in whole or in its task and endpoint, if it means the same.</summary>
+    /// <param name="stack">The specs of all declared services.</param>
     public static ServiceSpec Merge(
-        ServiceSpec declared, ServiceSpec stored, bool keepsReplicas, Action<ServiceSpec, ServiceSpec?>? pinImage = null)
+        ServiceSpec declared,
+        ServiceSpec stored,
+        bool keepsReplicas,
+        Action<ServiceSpec, ServiceSpec?>? pinImage = null,
+        IEnumerable<ServiceSpec>? stack = null)
     {
         ServiceSpec spec = ServiceDefaults.WithLabels(declared, stored);
 
@@ -18,6 +23,7 @@ internal static class KeptSettings
         {
             spec.Replicated?.Replicas = had.Replicas;
         }
+        VolumeGroups.AddShared(spec, stored, stack ?? []);
         spec.Task?.ForceUpdate = stored.Task?.ForceUpdate ?? 0;
         if (spec.Task?.Container is { } container && stored.Task?.Container is { } old)
         {

@@ -66,7 +66,9 @@ public sealed class ResolvedStack
         ];
         _takenNames = [.. declared.Select(KeyOf)];
         Objects = [.. declared.Select(Resolve)];
-        Services = [.. stack.Services.Select(Resolve)];
+        List<ServiceSpec> specs = [.. stack.Services.Select(static service => service.Spec?.Clone() ?? new())];
+        VolumeGroups.AddConnected(specs);
+        Services = [.. stack.Services.Zip(specs, (service, spec) => Resolve(service, spec, specs))];
 
         HashSet<string> names = new([.. Services.Select(static s => s.Name), .. stack.InactiveServices], StringComparer.OrdinalIgnoreCase);
         UndeclaredServices = [.. cluster.Members.OfType<Service>().Where(s => !names.Contains(StackObjects.NameOf(s)))];
@@ -197,9 +199,8 @@ public sealed class ResolvedStack
         }
     }
 
-    private ResolvedService Resolve(StackService declared)
+    private ResolvedService Resolve(StackService declared, ServiceSpec spec, List<ServiceSpec> stack)
     {
-        ServiceSpec spec = declared.Spec?.Clone() ?? new();
         List<SpecProblem> missing = [];
         foreach ((int index, NetworkAttachmentConfig attachment) in SpecReferences.NetworksOf(spec).Index())
         {
@@ -237,8 +238,10 @@ public sealed class ResolvedStack
         var holder = (Service?)_cluster.Named(typeof(Service), spec.Annotations?.Name ?? "");
         if (holder is not null && _cluster.Owns(holder))
         {
-            return new(declared, KeptSettings.Merge(spec, holder.Spec, declared.KeepsReplicas, _pinImage), holder, null, missing);
+            spec = KeptSettings.Merge(spec, holder.Spec, declared.KeepsReplicas, _pinImage, stack);
+            return new(declared, spec, holder, null, missing);
         }
+        VolumeGroups.AddShared(spec, null, stack);
         _pinImage?.Invoke(spec, null);
         return new(declared, spec, null, holder, missing);
     }

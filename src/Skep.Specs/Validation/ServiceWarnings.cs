@@ -53,6 +53,13 @@ public static class ServiceWarnings
 
     private static IEnumerable<SpecProblem> OfSettings(ServiceSpec spec, int nodes)
     {
+        foreach (string path in NamedVolumes.HasOneTask(spec) && !spec.IsJob() ? [] : SkepLabels.Requested(spec).CreatedPaths)
+        {
+            yield return Warning(
+                "task.container.mounts",
+                $"{UserText.Short(path)} is created only for a service with one replica: it must exist on each task's node, and each "
+                + "node has its own data");
+        }
         TimeSpan delay = ServiceDefaults.RestartDelayOf(spec.Task);
         TimeSpan window = ServiceDefaults.TimeOf(spec.Task?.Restart?.Window, TimeSpan.Zero);
         if (window > TimeSpan.Zero && window < delay)
@@ -113,7 +120,8 @@ public static class ServiceWarnings
         {
             string name = UserText.Short(mount.Source);
             bool isStable = NamedVolumes.NameInSlot(mount, task, task.Slot) is not null;
-            if (isStable && hasReplicas && !NamedVolumes.IsPerSlot(mount, task))
+            bool isSharedOnPurpose = SkepLabels.Requested(spec).GroupedVolumes.Contains(mount.Source);
+            if (isStable && hasReplicas && !isSharedOnPurpose && !NamedVolumes.IsPerSlot(mount, task))
             {
                 yield return Warning(
                     "task.container.mounts",

@@ -13,10 +13,10 @@ public static class RepositorySteps
         switch (step.Action)
         {
             case StepAction.OpenRepository:
-                await repository.OpenAsync(ct);
+                await repository.OpenAsync(ct, step.MustExist);
                 return new();
             case StepAction.Verify:
-                return new() { Snapshots = { await repository.VerifyAsync(step.Snapshot, ct) } };
+                return new() { Snapshots = { await repository.VerifyAsync(step.Snapshot, ct, step.SizeBytes) } };
             case StepAction.Prune:
                 await repository.PruneAsync(step.Snapshot, step.Keep, ct);
                 return new();

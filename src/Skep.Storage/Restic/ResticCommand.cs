@@ -11,6 +11,9 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
 {
     private const int MaxErrorLines = 3, MaxErrorChars = 300;
 
+    // Only restic 0.17 and later have an exit code for this.
+    private const string LockHolder = "repository is already locked";
+
     private static readonly string[] Inherited =
         ["PATH", "TMPDIR", "SSL_CERT_FILE", "SSL_CERT_DIR", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"];
 
@@ -62,7 +65,10 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
         {
             throw reason.Contains("wrong password", StringComparison.Ordinal)
                 ? new IOException($"wrong passphrase for {Repository.Location}; use the one that the repository was created with")
-                : new ResticException($"restic {Arguments[0]} failed for {Repository.Location} (exit code {process.ExitCode}): {reason}");
+                : new ResticException($"restic {Arguments[0]} failed for {Repository.Location} (exit code {process.ExitCode}): {reason}")
+                {
+                    IsLocked = reason.Contains(LockHolder, StringComparison.Ordinal),
+                };
         }
 
         async Task KillOnFailureAsync(Func<Task> use)
@@ -82,9 +88,11 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
     private static async Task<string> LastLinesAsync(StreamReader errors)
     {
         Queue<string> lines = [];
+        string? holder = null;
         while (await errors.ReadLineAsync() is { } line)
         {
             line = JsonMessage().Match(line) is { Success: true } json ? json.Groups[1].Value : line;
+            holder = line.Contains(LockHolder, StringComparison.Ordinal) ? line[..Math.Min(line.Length, MaxErrorChars)] : holder;
 
             // Stack traces have lines without a space.
             if (line.Contains(' ', StringComparison.Ordinal) && !line.StartsWith("Is there a repository", StringComparison.Ordinal))
@@ -96,7 +104,7 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
                 lines.Dequeue();
             }
         }
-        return string.Join("; ", lines);
+        return holder ?? string.Join("; ", lines);
     }
 
     // The first line of an error that is reported as JSON.

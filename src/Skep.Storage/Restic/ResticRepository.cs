@@ -1,6 +1,9 @@
+using System.Globalization;
+using System.IO.Enumeration;
 using System.Text.Json.Nodes;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
+using Skep.Linux;
 using Skep.V1;
 
 namespace Skep.Storage.Restic;
@@ -13,11 +16,13 @@ namespace Skep.Storage.Restic;
 /// <param name="cacheDirectory">For restic's encrypted metadata; null for no cache.</param>
 public sealed class ResticRepository(BackupRepository repository, string clusterId, string? cacheDirectory, TimeProvider time)
 {
-    private const string Verified = "verified", Unverified = "unverified", DumpPath = "/dump";
+    private const string Verified = "verified", Unverified = "unverified", DumpPath = "/dump", SizeTag = "size=";
 
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromHours(1);
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan MaxLockInterval = TimeSpan.FromSeconds(30);
 
     // For the commands that report no progress.
     private static readonly TimeSpan LongTimeout = TimeSpan.FromHours(24);
@@ -25,7 +30,8 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
     private string[] Cache => cacheDirectory is null ? ["--no-cache"] : ["--cache-dir", cacheDirectory, "--cleanup-cache"];
 
     /// <summary>Checks the storage and the passphrase, removes stale locks, and creates the repository if there is none.</summary>
-    public async Task OpenAsync(CancellationToken ct)
+    /// <param name="mustExist">Whether it has had snapshots, whose loss a new repository would hide.</param>
+    public async Task OpenAsync(CancellationToken ct, bool mustExist = false)
     {
         // Otherwise a missing mount would go unnoticed, and the backups would be on the disk that they are to protect.
         if (repository.Location.StartsWith('/') && Path.GetDirectoryName(repository.Location) is var parent && !Directory.Exists(parent))
@@ -39,14 +45,31 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
         catch (ResticException e) when (e.Message.Contains("not exist", StringComparison.Ordinal)
             || e.Message.Contains("no such file", StringComparison.Ordinal))
         {
+            if (mustExist)
+            {
+                throw new IOException(
+                    $"the repository {repository.Location} has vanished with its snapshots; bring it back, or start a new one by "
+                    + "removing the schedule with --schedule off, and setting it again",
+                    e);
+            }
             await Command(OpenTimeout, "init", "--no-cache").RunAsync(ct);
         }
     }
 
     /// <summary>Makes an unverified snapshot of a volume that nothing writes to.</summary>
-    public Task<VolumeStepResult> BackUpAsync(VolumeDirectory volume, CancellationToken ct) =>
+    public async Task<VolumeStepResult> BackUpAsync(VolumeDirectory volume, CancellationToken ct)
+    {
         // With --force it reads every file, because a write to a mapped file need not change its times.
-        SnapshotAsync(Backup(StallTimeout, "--force", VolumeDirectory.DataName) with { Directory = volume.Parent }, ct);
+        VolumeStepResult result =
+            await SnapshotAsync(Backup(StallTimeout, "--force", VolumeDirectory.DataName) with { Directory = volume.Parent }, ct);
+        if (FindLinkThatIsNotText(volume.Data) is { } link)
+        {
+            result.Warnings.Add(
+                $"the target of the link {UserText.Short(link)} is not UTF-8, and restic before 0.16.1 changes it; upgrade restic, or "
+                + "back up to a file");
+        }
+        return result;
+    }
 
     /// <summary>Makes an unverified snapshot of a stream, which may pause for an hour.</summary>
     public Task<VolumeStepResult> BackUpAsync(Func<Stream, CancellationToken, Task> write, CancellationToken ct) =>
@@ -54,10 +77,18 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
 
     /// <summary>Reads a whole snapshot back from the storage, and tags it.</summary>
     /// <returns>The snapshot, which has a new ID.</returns>
-    public async Task<BackupSnapshot> VerifyAsync(string id, CancellationToken ct)
+    public async Task<BackupSnapshot> VerifyAsync(string id, CancellationToken ct, ulong sizeBytes = 0)
     {
-        await DumpAsync(id, "/", Stream.Null, ct);
-        await Command(StallTimeout, ["tag", "--set", Verified, id, .. Cache]).RunAsync(ct);
+        try
+        {
+            await DumpAsync(id, "/", Stream.Null, ct);
+        }
+        catch (ResticException)
+        {
+            // tar cannot express every extended attribute. zip has none, but is slower. A corrupt snapshot fails in both.
+            await DumpAsync(id, "/", Stream.Null, ct, "--archive", "zip");
+        }
+        await RunWithLockAsync(Command(StallTimeout, ["tag", "--set", $"{Verified},{SizeTag}{sizeBytes}", id, .. Cache]), ct);
         return (await SnapshotsAsync(ct)).Find(s => s.Tag == Verified && s.Original.StartsWith(id, StringComparison.Ordinal)).Snapshot
             ?? throw new IOException($"snapshot {id} is missing in {repository.Location} after its verification");
     }
@@ -74,7 +105,7 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
             keep == 0 ? [] : own[Verified].Where(s => s.IsDump == isDump && s.Id != latest).SkipLast((int)keep - 1);
         foreach (string[] ids in own[Unverified].Concat(expired).Select(static s => s.Id).Chunk(1_000))
         {
-            await Command(LongTimeout, ["forget", "--prune", .. Cache, .. ids]).RunAsync(ct);
+            await RunWithLockAsync(Command(LongTimeout, ["forget", "--prune", .. Cache, .. ids]), ct);
         }
     }
 
@@ -142,14 +173,61 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
         }
     }
 
+    private static string? FindLinkThatIsNotText(string directory)
+    {
+        var options = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = 0 };
+        var links = new FileSystemEnumerable<FileSystemInfo>(directory, static (ref entry) => entry.ToFileSystemInfo(), options)
+        {
+            ShouldIncludePredicate = static (ref entry) => entry.Attributes.HasFlag(FileAttributes.ReparsePoint),
+            ShouldRecursePredicate = static (ref entry) => !entry.Attributes.HasFlag(FileAttributes.ReparsePoint),
+        };
+        return links.FirstOrDefault(static link => link.LinkTarget?.Contains('\uFFFD', StringComparison.Ordinal) == true)?.Name;
+    }
+
+    private static BackupSnapshot SnapshotOf(JsonNode json)
+    {
+        var snapshot = new BackupSnapshot
+        {
+            Id = (string?)json["id"],
+            CreatedAt = ((DateTimeOffset)json["time"]!).ToTimestamp(),
+            ClusterId = (string?)json["hostname"] ?? "",
+            IsDump = (string?)json["paths"]?[0] == DumpPath,
+        };
+        string? tag = (json["tags"]?.AsArray() ?? []).Select(static tag => (string?)tag)
+            .FirstOrDefault(static tag => tag?.StartsWith(SizeTag, StringComparison.Ordinal) == true);
+        if (ulong.TryParse(tag?[SizeTag.Length..], CultureInfo.InvariantCulture, out ulong size))
+        {
+            snapshot.SizeBytes = size;
+        }
+        return snapshot;
+    }
+
+    // These commands need the repository for themselves, and any reader holds a lock. The tasks are running by now.
+    private async Task RunWithLockAsync(ResticCommand command, CancellationToken ct)
+    {
+        long started = time.GetTimestamp();
+        for (int failures = 1; ; failures++)
+        {
+            try
+            {
+                await command.RunAsync(ct);
+                return;
+            }
+            catch (ResticException e) when (e.IsLocked && time.GetElapsedTime(started) < LockTimeout)
+            {
+                await Task.Delay(Backoff.After(failures, TimeSpan.FromSeconds(1), MaxLockInterval), time, ct);
+            }
+        }
+    }
+
     private ResticCommand Command(TimeSpan timeout, params string[] arguments) => new(repository, arguments, timeout, time);
 
     private ResticCommand Backup(TimeSpan timeout, params string[] source) =>
         Command(timeout, ["backup", "--json", "--host", clusterId, "--tag", Unverified, .. Cache, .. source]);
 
-    private Task DumpAsync(string id, string path, Stream target, CancellationToken ct)
+    private Task DumpAsync(string id, string path, Stream target, CancellationToken ct, params string[] flags)
     {
-        return (Command(StallTimeout, "dump", "--no-lock", "--no-cache", id, path) with { Read = CopyAsync }).RunAsync(ct);
+        return (Command(StallTimeout, ["dump", "--no-lock", "--no-cache", .. flags, id, path]) with { Read = CopyAsync }).RunAsync(ct);
 
         async Task CopyAsync(StreamReader output, Action progressed)
         {
@@ -172,13 +250,7 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
     private async Task<List<(BackupSnapshot Snapshot, string Tag, string Original)>> SnapshotsAsync(CancellationToken ct) =>
     [
         .. from json in JsonNode.Parse(await OutputAsync(["snapshots", "--json", "--no-lock", .. Cache], ct))?.AsArray() ?? []
-           let snapshot = new BackupSnapshot
-           {
-               Id = (string?)json["id"],
-               CreatedAt = ((DateTimeOffset)json["time"]!).ToTimestamp(),
-               ClusterId = (string?)json["hostname"] ?? "",
-               IsDump = (string?)json["paths"]?[0] == DumpPath,
-           }
+           let snapshot = SnapshotOf(json)
            orderby snapshot.CreatedAt
            select (snapshot, (string?)json["tags"]?[0] ?? "", (string?)json["original"] ?? ""),
     ];

@@ -34,7 +34,9 @@ internal readonly struct InodeStatus
     public InodeType Type => TypeOf(Mode);
 
     /// <summary>The number of a device file, as <c>mknod</c> takes it.</summary>
-    public ulong Device => (DeviceMinor & 0xFF) | (DeviceMajor << 8) | ((ulong)(DeviceMinor & ~0xFFu) << 12);
+    public ulong Device => DeviceOf(DeviceMajor, DeviceMinor);
+
+    public static ulong DeviceOf(uint major, uint minor) => (minor & 0xFF) | (major << 8) | ((ulong)(minor & ~0xFFu) << 12);
 
     public static InodeType TypeOf(uint mode) => (InodeType)(mode & 0xF000);
 }

@@ -38,23 +38,13 @@ public sealed class TreeSender(string directory, long sizeBytes, TimeProvider ti
 
     /// <summary>The disk space that a tree uses.</summary>
     /// <exception cref="IOException">It cannot be read, or is beyond the limits.</exception>
-    public static long Measure(string directory, CancellationToken ct)
-    {
-        using var root = Inode.OpenRoot(directory);
-        int entries = 0;
-        return SizeOf(root);
+    public static long Measure(string directory, CancellationToken ct) => Sum(
+        directory, static status => status.Sectors * 512 / (status.Type == InodeType.Directory ? 1 : Math.Max(status.Links, 1)), ct);
 
-        long SizeOf(Inode inode)
-        {
-            Count(ref entries, ct);
-            long own = inode.Status.Sectors * 512;
-            return inode.Status.Type != InodeType.Directory ? own / Math.Max(inode.Status.Links, 1) : own + inode.List().Sum(name =>
-            {
-                using Inode? child = inode.Find(name.Span);
-                return child is null ? 0 : SizeOf(child);
-            });
-        }
-    }
+    /// <summary>A number that changes when a file of the tree does, unless that is written through a mapping.</summary>
+    /// <inheritdoc cref="Measure" path="/exception"/>
+    public static long Fingerprint(string directory, CancellationToken ct) =>
+        Sum(directory, static status => HashCode.Combine(status.Number, status.Size, status.ChangedSeconds, status.ChangedNanos), ct);
 
     /// <summary>Writes one pass.</summary>
     /// <exception cref="IOException">The tree cannot be read, or is beyond the limits.</exception>
@@ -74,6 +64,24 @@ public sealed class TreeSender(string directory, long sizeBytes, TimeProvider ti
         foreach ((UInt128 path, _) in _sent.Where(file => file.Value.Pass != _pass))
         {
             _sent.Remove(path);
+        }
+    }
+
+    private static long Sum(string directory, Func<InodeStatus, long> valueOf, CancellationToken ct)
+    {
+        using var root = Inode.OpenRoot(directory);
+        int entries = 0;
+        return SumOf(root);
+
+        long SumOf(Inode inode)
+        {
+            Count(ref entries, ct);
+            long own = valueOf(inode.Status);
+            return inode.Status.Type != InodeType.Directory ? own : own + inode.List().Sum(name =>
+            {
+                using Inode? child = inode.Find(name.Span);
+                return child is null ? 0 : SumOf(child);
+            });
         }
     }
 

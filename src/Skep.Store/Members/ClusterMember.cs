@@ -49,4 +49,8 @@ public sealed record MembersView(
 /// <param name="LagEntries">How many entries it lacks on its disk.</param>
 /// <param name="Silence">How long ago it last responded.</param>
 /// <param name="IsCaughtUp">Whether it lacks so little that it may vote.</param>
-public sealed record MemberProgress(ulong Id, ulong LagEntries, TimeSpan Silence, bool IsCaughtUp);
+public sealed record MemberProgress(ulong Id, ulong LagEntries, TimeSpan Silence, bool IsCaughtUp)
+{
+    /// <summary>Whether it has lost entries that it had acknowledged, and does not vote until it has them again.</summary>
+    public bool IsRecovering { get; init; }
+}

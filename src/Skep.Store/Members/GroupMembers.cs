@@ -49,8 +49,11 @@ public sealed class GroupMembers
 
     /// <summary>What this member, as leader, knows of all members; empty where it does not lead.</summary>
     public async Task<IReadOnlyList<MemberProgress>> ReadProgressAsync(CancellationToken ct) =>
-        [.. (await _group.ReadProgressAsync(ct)).Select(
-            static s => new MemberProgress(s.Id, s.LagEntries, TimeSpan.FromMilliseconds(s.SilentMs), s.IsCaughtUp))];
+    [
+        .. from member in await _group.ReadProgressAsync(ct)
+           let silence = TimeSpan.FromMilliseconds(member.SilentMs)
+           select new MemberProgress(member.Id, member.LagEntries, silence, member.IsCaughtUp) { IsRecovering = member.IsRecovering },
+    ];
 
     /// <summary>Whether a member is connected and responds to vote requests; also true if nothing was sent to it yet.</summary>
     public bool IsConnected(ulong member) => member == _host.Member.Id || _host.IsConnected(member);

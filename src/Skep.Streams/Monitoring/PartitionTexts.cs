@@ -12,7 +12,7 @@ internal static class PartitionTexts
         PartitionState state = topic.Partitions[index];
         if (state.Leader == PartitionState.NoLeader)
         {
-            return $"has no leader: {WhoCanLead(metadata, state)} {Unclean(metadata, topic, index)}";
+            return $"has no leader: {WhoCanLead(metadata, state)} {Unclean(metadata, topic, index)}{IfLost(metadata, topic, index)}";
         }
 
         int[] missing = [.. (state.IsMoving ? state.Before : state.Replicas).Except(state.InSync)];
@@ -40,6 +40,10 @@ internal static class PartitionTexts
         $"As a last resort, {(topic.Partitions[index].Replicas.Any(metadata.IsAlive) ? "" : "start any broker with a replica, and ")}elect "
         + (metadata.Level >= StreamsLevel.Second ? "the live replica with the longest log" : "the first live replica")
         + $" and lose the records that it lacks: swarmctl streams elect {topic.Name} --partition {index} --unclean";
+
+    private static string IfLost(StreamsMetadata metadata, Topic topic, int index) => topic.Partitions[index].Replicas.Any(metadata.IsAlive)
+        ? ""
+        : ". If those machines are lost, first assign the partition to other brokers with swarmctl streams reassign; it then starts empty";
 
     private static string Brokers(int[] ids) => ids.Length == 1 ? $"broker {ids[0]}" : $"the brokers {string.Join(", ", ids)}";
 }

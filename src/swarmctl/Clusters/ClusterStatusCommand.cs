@@ -33,9 +33,12 @@ internal static class ClusterStatusCommand
                 $"{(awaited.Hostname.Length > 0 ? awaited.Hostname : awaited.NodeId)} is not a manager "
                 + $"yet: {awaited.Why}");
         }
-        foreach (ManagerMember member in status.Members.Where(static m => m.Lagging))
+        foreach (ManagerMember member in status.Members.Where(static m => m.Lagging || m.Recovering))
         {
-            s.Output.WriteLine($"{NameOf(status, member.NodeId)} lags behind the log: unless it has just started, check its disk and CPU");
+            string problem = member.Recovering
+                ? "has lost log entries, as after a return to a disk snapshot: it votes again once it has caught up"
+                : "lags behind the log: unless it has just started, check its disk and CPU";
+            s.Output.WriteLine($"{NameOf(status, member.NodeId)} {problem}");
         }
         if (status.CanFinalizeUpgrade)
         {
@@ -50,6 +53,7 @@ internal static class ClusterStatusCommand
         {
             WorkloadSection.Write(s.Output, workload);
             StacksSection.Write(s.Output, workload);
+            ProblemsSection.Write(s.Output, "Cloned machines", workload.CloneProblems);
             ProblemsSection.Write(s.Output, "Images", workload.ImageProblems);
             ProblemsSection.Write(s.Output, "Volumes and backups", workload.VolumeProblems);
             CertificatesSection.Write(s.Output, workload);

@@ -20,6 +20,14 @@ internal static class Lookup
         async () => (await s.Control.ListNodesAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Nodes,
         async () => (await s.Control.ListNodesAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Nodes);
 
+    /// <summary>A machine that has rejoined shares its name with its former node, which is down. This finds the new one.</summary>
+    public static async Task<Node> LiveNodeAsync(this Session s, string input, CancellationToken ct)
+    {
+        ListNodesResponse named = await s.Control.ListNodesAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct);
+        List<Node> live = [.. named.Nodes.Where(static node => node.Status?.State == NodeStatus.Types.State.Ready)];
+        return named.Nodes.Count > 1 && live.Count == 1 ? live[0] : await s.NodeAsync(input, ct);
+    }
+
     public static Task<Service> ServiceAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "service", input,
         async () => (await s.Control.GetServiceAsync(new() { ServiceId = input }, cancellationToken: ct)).Service,

@@ -249,6 +249,18 @@ internal static class NodeCommands
     {
         Node node = await s.NodeAsync(name, ct);
         await s.Control.RemoveNodeAsync(new() { NodeId = node.Id, Force = s.Flags.GetValue(Force) }, cancellationToken: ct);
+        List<string> volumes =
+        [
+            .. from volume in await Volumes.VolumeCommands.TryReadAllAsync(s, ct)
+               where volume.Copies.Any(copy => copy.NodeId == node.Id && !copy.Released)
+               select volume.Name,
+        ];
+        if (volumes.Count > 0)
+        {
+            s.Around.Warn(
+                $"the node had the volumes {UserText.List(volumes)}, and their tasks wait. If the machine joins again: swarmctl volume "
+                + "release VOLUME --to NODE. Otherwise restore a backup: swarmctl volume restore VOLUME --replace --node NODE");
+        }
         return node.Id;
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Grpc.Core;
 using Skep.Api;
 using Skep.V1;
@@ -9,7 +10,7 @@ using StepState = Skep.V1.DeploymentStep.Types.State;
 namespace Swarmctl.Stacks;
 
 /// <summary>Follows a deployment until it ends: one live line for each service on a terminal, otherwise one line for each change.</summary>
-internal static class DeploymentProgress
+internal static partial class DeploymentProgress
 {
     /// <summary>How long the managers may be unavailable, while they elect a leader or restart.</summary>
     public static readonly TimeSpan OutageTimeout = TimeSpan.FromMinutes(2);
@@ -115,12 +116,18 @@ internal static class DeploymentProgress
         foreach (DeploymentStep step in deployment.Steps)
         {
             string text = Describe(step);
-            if (written.GetValueOrDefault(step.Service) != text)
+            string withoutAges = Ages().Replace(text, "");
+            if (written.GetValueOrDefault(step.Service) != withoutAges)
             {
-                output.WriteLine($"{step.Service}: {written[step.Service] = text}");
+                written[step.Service] = withoutAges;
+                output.WriteLine($"{step.Service}: {text}");
             }
         }
     }
+
+    // A message such as "starting it for 1m5s" would otherwise be a change in every second.
+    [GeneratedRegex(@"\b(a moment|(\d+[hms])+)\b")]
+    private static partial Regex Ages();
 
     private static Grid Render(Deployment deployment, int maxRows)
     {

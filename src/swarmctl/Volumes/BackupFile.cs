@@ -1,6 +1,4 @@
-using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
-using Grpc.Core;
 using Skep.Api;
 using Skep.Api.Backups;
 using Skep.V1;
@@ -8,7 +6,6 @@ using Swarmctl.Connection;
 using Swarmctl.Files;
 using ZstdSharp;
 using static Swarmctl.Volumes.OperationCalls;
-using Client = Skep.V1.VolumeOperations.VolumeOperationsClient;
 
 namespace Swarmctl.Volumes;
 
@@ -41,7 +38,7 @@ internal sealed class BackupFile(Session s, string path)
             using (var compressed = new CompressionStream(encrypted, FastestLevel))
             {
                 operation = await CallAsync(s, (c, options) => c.BackupAsync(request, options), ct);
-                await TransferAsync(operation, token => DownloadAsync(operation.Id, compressed, token), ct);
+                await new VolumeTransfer(s, operation).DownloadAsync(compressed, ct);
             }
             encrypted.Complete();
         });
@@ -61,7 +58,7 @@ internal sealed class BackupFile(Session s, string path)
                 throw new UserException($"{path} {VolumeBackups.HowToRestore(header.IsDump)}");
             }
             VolumeOperation operation = await CallAsync(s, (c, options) => c.RestoreAsync(request, options), ct);
-            await TransferAsync(operation, token => UploadAsync(operation.Id, content, token), ct);
+            await new VolumeTransfer(s, operation).UploadAsync(content, ct);
             await FinishAsync(s, operation, ct);
         });
 
@@ -79,87 +76,5 @@ internal sealed class BackupFile(Session s, string path)
         {
             throw new UserException($"{path}: {e.Message}");
         }
-    }
-
-    // The transfer returns false if the managers have ended it. The operation is polled meanwhile, which also notices a frozen manager.
-    private async Task TransferAsync(VolumeOperation operation, Func<CancellationToken, Task<bool>> transfer, CancellationToken ct)
-    {
-        await UntilAsync(s, operation, static o => o.State != VolumeOperation.Types.State.Queued, ct);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task<VolumeOperation> ended = UntilAsync(s, operation, static o => o.EndedAt is not null, ending.Token);
-        Task<bool> transferring = Task.Run(() => transfer(ending.Token), ct);
-        try
-        {
-            if ((await Task.WhenAny(ended, transferring) == transferring || (await ended).Error.Length == 0) && await IsCompleteAsync())
-            {
-                return;
-            }
-            throw new UserException((await ended).Error.Length > 0 ? FailureOf(await ended) : "the transfer broke off; try again");
-        }
-        finally
-        {
-            await ending.CancelAsync();
-            await ((Task)Task.WhenAll(ended, transferring)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        async Task<bool> IsCompleteAsync()
-        {
-            try
-            {
-                return await transferring;
-            }
-            catch (Exception e) when (e is RpcException or CallEndedException)
-            {
-                // The operation has the reason.
-                return false;
-            }
-            catch (Exception e) when (e is not OperationCanceledException)
-            {
-                // The file is at fault. When the command exits, the volume is free for the next attempt.
-                await ended;
-                throw;
-            }
-        }
-    }
-
-    private async Task<bool> DownloadAsync(string id, Stream output, CancellationToken ct)
-    {
-        // A slow file must not block the connection that polls.
-        using var connection = new ControlConnection(s.Connection.Socket, s.Around.WarnOfStale);
-        using AsyncServerStreamingCall<VolumeData> call = new Client(connection.Invoker).Download(new() { Id = id }, cancellationToken: ct);
-        while (await call.ResponseStream.MoveNext(ct))
-        {
-            output.Write(call.ResponseStream.Current.Data.Span);
-            if (call.ResponseStream.Current.IsLast)
-            {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    // The last message follows only if the whole file has proved authentic.
-    private async Task<bool> UploadAsync(string id, Stream content, CancellationToken ct)
-    {
-        using var connection = new ControlConnection(s.Connection.Socket, s.Around.WarnOfStale);
-        using AsyncClientStreamingCall<VolumeData, UploadVolumeResponse> call =
-            new Client(connection.Invoker).Upload(cancellationToken: ct);
-        await call.RequestStream.WriteAsync(new() { OperationId = id }, ct);
-        byte[] buffer = new byte[VolumeBackups.ChunkBytes];
-        try
-        {
-            for (int read = -1; read != 0;)
-            {
-                read = content.Read(buffer);
-                await call.RequestStream.WriteAsync(
-                    new() { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, read)), IsLast = read == 0 }, ct);
-            }
-        }
-        finally
-        {
-            await call.RequestStream.CompleteAsync();
-            await call.ResponseAsync;
-        }
-        return true;
     }
 }

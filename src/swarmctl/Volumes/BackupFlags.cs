@@ -30,7 +30,7 @@ internal static class BackupFlags
         : throw new UserException($"{flag.Name} is empty; specify a value, or omit the flag");
 
     public static async Task<string> NodeIdAsync(Session s, Option<string> flag, CancellationToken ct) =>
-        s.Has(flag) ? (await s.NodeAsync(TextOf(s, flag), ct)).Id : "";
+        s.Has(flag) ? (await s.LiveNodeAsync(TextOf(s, flag), ct)).Id : "";
 
     public static Duration? DowntimeOf(Session s) => s.Has(MaxDowntime) ? CommonFlags.Duration(s, MaxDowntime) : null;
 

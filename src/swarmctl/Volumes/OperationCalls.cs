@@ -115,6 +115,10 @@ internal static class OperationCalls
     private static async Task<string> ResultOfAsync(Session s, VolumeOperation operation, CancellationToken ct)
     {
         string snapshot = operation.Snapshot.Length > 0 ? $": snapshot {operation.Snapshot[..8]}" : "";
+        if (operation.Kind == VolumeOperation.Types.Kind.Backup)
+        {
+            return $"{snapshot}\nIt has {ByteSizes.Format((long)operation.TransferredBytes)} before compression";
+        }
         if (operation.ReplacedVolume is { Length: > 0 } replaced)
         {
             return $"{snapshot}\nThe earlier data is kept; to delete it: swarmctl volume rm {replaced}";

@@ -36,7 +36,7 @@ internal static class OperationCommands
         {
             Volume = words[0],
             MaxDowntime = BackupFlags.DowntimeOf(s),
-            NodeId = (await s.NodeAsync(words[1], ct)).Id,
+            NodeId = (await s.LiveNodeAsync(words[1], ct)).Id,
         };
         await FinishAsync(s, await CallAsync(s, (c, options) => c.MoveAsync(request, options), ct), ct);
     }
@@ -61,17 +61,37 @@ internal static class OperationCommands
             string.Join("; ", o.Warnings.Prepend(o.Step).Prepend(o.Error).Where(static text => text.Length > 0)),
         ]);
 
-    private static async Task SchedulesAsync(Session s, CancellationToken ct) => Write(
-        s,
-        (await CallAsync(s, static (c, options) => c.ListSchedulesAsync(new(), options), ct)).Schedules,
-        ["Volume", "Repository", "Schedule", "Keep", "Last Success", "Next", "Status"],
-        b =>
+    private static async Task SchedulesAsync(Session s, CancellationToken ct)
+    {
+        BackupScheduleList list = await CallAsync(s, static (c, options) => c.ListSchedulesAsync(new(), options), ct);
+        Write(
+            s,
+            list.Schedules,
+            ["Volume", "Repository", "Schedule", "Keep", "Last Success", "Next", "Status"],
+            b =>
+            [
+                b.Volume, b.Location, $"{b.Schedule} {b.TimeZone}".TrimEnd(), b.Keep == 0 ? "all" : $"{b.Keep}",
+                b.SucceededAt is null ? "never" : HumanTime.Ago(b.SucceededAt, s.Now), HumanTime.Ago(b.NextAt, s.Now), StatusOf(b, s.Now),
+            ]);
+        List<string> unprotected =
         [
-            b.Volume, b.Location, $"{b.Schedule} {b.TimeZone}".TrimEnd(), b.Keep == 0 ? "all" : $"{b.Keep}",
-            b.SucceededAt is null ? "never" : HumanTime.Ago(b.SucceededAt, s.Now), HumanTime.Ago(b.NextAt, s.Now),
-            b.SuspendedBecause.Length > 0 ? $"suspended: {b.SuspendedBecause}"
-                : b.Error.Length > 0 ? $"failed: {b.Error}" : b.OverdueAt.ToDateTimeOffset() <= s.Now ? "overdue" : "ok",
-        ]);
+            .. (await VolumeCommands.TryReadAllAsync(s, ct)).Where(static volume => volume.Copies.Any(static c => c.Services.Count > 0))
+                .Select(static volume => volume.Name).Except(list.Schedules.Select(static schedule => schedule.Volume)),
+        ];
+        if (unprotected.Count > 0)
+        {
+            s.Around.Warn($"these volumes are in use, and have no scheduled backup: {UserText.List(unprotected)}");
+        }
+    }
+
+    private static string StatusOf(BackupSchedule schedule, DateTimeOffset now) => schedule switch
+    {
+        { SuspendedBecause.Length: > 0 } => $"suspended: {schedule.SuspendedBecause}",
+        { Error.Length: > 0 } => $"failed: {schedule.Error}",
+        _ when schedule.OverdueAt.ToDateTimeOffset() <= now => "overdue",
+        { Gap.Length: > 0 } => schedule.Gap,
+        _ => "ok",
+    };
 
     private static async Task SnapshotsAsync(Session s, CancellationToken ct)
     {
@@ -84,8 +104,12 @@ internal static class OperationCommands
         Write(
             s,
             (await CallAsync(s, (c, options) => c.ListSnapshotsAsync(request, options), ct)).Snapshots,
-            ["ID", "Time", "Content", "Cluster"],
-            static b => [b.Id[..8], $"{b.CreatedAt.ToDateTimeOffset():u}", b.IsDump ? "dump" : "files", b.ClusterId]);
+            ["ID", "Time", "Content", "Cluster", "Size"],
+            static b =>
+            [
+                b.Id[..8], $"{b.CreatedAt.ToDateTimeOffset():u}", b.IsDump ? "dump" : "files", b.ClusterId,
+                b.HasSizeBytes ? ByteSizes.Format((long)b.SizeBytes) : "-",
+            ]);
     }
 
     private static void Write<T>(Session s, IEnumerable<T> rows, string[] header, Func<T, string[]> cells)

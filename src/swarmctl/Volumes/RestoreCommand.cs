@@ -14,8 +14,8 @@ internal static class RestoreCommand
     private static readonly Option<string> Input = CommonFlags.Text("--input", "Read the backup from this file", "file").Alias("-i");
     private static readonly Option<string> From = CommonFlags.Text("--from", "Restore the backup of this other volume", "volume");
     private static readonly Option<string> Snapshot = CommonFlags.Text("--snapshot", "Snapshot to restore (default: the latest)", "id");
-    private static readonly Option<string> Node = CommonFlags.Text("--node", "Node for the volume (default: its present one)", "node");
-    private static readonly Option<bool> Replace = new("--replace")
+    public static readonly Option<string> Node = CommonFlags.Text("--node", "Node for the volume (default: its present one)", "node");
+    public static readonly Option<bool> Replace = new("--replace")
     {
         Description = "Replace an existing volume's data, and restart its tasks; the earlier data is kept",
     };

@@ -30,6 +30,7 @@ internal static class VolumeCommands
         "volume", "Manage named local volumes",
         BackupCommand.Make(),
         OperationCommands.Cancel(),
+        ImportCommand.Make(),
         CommandFactory.Make("inspect", "Inspect a volume", InspectAsync, Name),
         CommandFactory.Make("ls", "List volumes with their nodes", ListAsync, Quiet),
         OperationCommands.Move(),
@@ -42,7 +43,20 @@ internal static class VolumeCommands
         OperationCommands.Schedules(),
         OperationCommands.Snapshots());
 
-    private static async Task ListAsync(Session s, CancellationToken ct)
+    /// <summary>All volumes; none if the manager does not record them, or the user may not list them.</summary>
+    public static async Task<List<LocalVolume>> TryReadAllAsync(Session s, CancellationToken ct)
+    {
+        try
+        {
+            return await ReadAllAsync(s, ct);
+        }
+        catch (Exception e) when (e is UserException or RpcException { StatusCode: StatusCode.PermissionDenied })
+        {
+            return [];
+        }
+    }
+
+    private static async Task<List<LocalVolume>> ReadAllAsync(Session s, CancellationToken ct)
     {
         var volumes = new List<LocalVolume>();
         var request = new ListLocalVolumesRequest();
@@ -53,6 +67,12 @@ internal static class VolumeCommands
             request.After = page.Next;
         }
         while (request.After.Length > 0);
+        return volumes;
+    }
+
+    private static async Task ListAsync(Session s, CancellationToken ct)
+    {
+        List<LocalVolume> volumes = await ReadAllAsync(s, ct);
         if (s.Json)
         {
             s.WriteJson(volumes);
@@ -121,7 +141,7 @@ internal static class VolumeCommands
         {
             Name = s.One(Name, NameMissing),
             Node = NodeIn(s, ReleasedNode),
-            To = s.Has(To) ? (await s.NodeAsync(NodeIn(s, To), ct)).Id : "",
+            To = s.Has(To) ? (await s.LiveNodeAsync(NodeIn(s, To), ct)).Id : "",
         };
         LocalVolume volume = await CallAsync(s, c => c.ReleaseAsync(request, cancellationToken: ct));
         s.Output.WriteLine(s.Json ? JsonText.Of(volume) : volume.Name);

@@ -22,8 +22,8 @@ internal static class UninstallCommand
     // The daemon's own entries in the state directory, which may also contain the user's files.
     private static readonly string[] StateFiles =
     [
-        "certificates", "manager-addresses", "managers-given-up", "packages", "processes", "raft", "raft-member", "restoring", "state.json",
-        "streams", "supervisor.lock", "supervisor.log", "supervisor.sock", "swarmd.lock", "upgrade", "worker",
+        "certificates", "cloned", "manager-addresses", "managers-given-up", "packages", "processes", "raft", "raft-member", "restoring",
+        "state.json", "streams", "supervisor.lock", "supervisor.log", "supervisor.sock", "swarmd.lock", "upgrade", "worker",
     ];
 
     public static Command Make(Func<Func<CancellationToken, Task>, CancellationToken, Task<int>> run)

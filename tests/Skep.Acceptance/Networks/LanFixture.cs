@@ -2,11 +2,13 @@ using Skep.TestEngine;
 
 namespace Skep.Acceptance.Networks;
 
-/// <summary>Three nodes for the tests of one class. The first test starts them, so that it can be skipped.</summary>
+/// <summary>Nodes for the tests of one class. The first test starts them, so that it can be skipped.</summary>
 public abstract class LanFixture : IAsyncDisposable
 {
     private LanCluster? _cluster;
     private Task<LanCluster>? _started;
+
+    private protected virtual int Nodes => 3;
 
     private protected virtual int Managers => 1;
 
@@ -28,7 +30,7 @@ public abstract class LanFixture : IAsyncDisposable
 
     private async Task<LanCluster> StartAsync()
     {
-        _cluster = await LanCluster.StartAsync(3, FlagsOf, managers: Managers);
+        _cluster = await LanCluster.StartAsync(Nodes, FlagsOf, managers: Managers);
         await PrepareAsync(_cluster);
         return _cluster;
     }

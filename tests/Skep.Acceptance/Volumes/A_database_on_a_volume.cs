@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
@@ -8,14 +6,14 @@ using Skep.TestEngine;
 namespace Skep.Acceptance.Volumes;
 
 /// <summary>
-/// PostgreSQL runs on node-2, while node-1 has an engine of its own, the same image and no load. A client commits numbered rows all the
-/// time. The server listens on the machine's loopback, so the client would also reach one that had started empty on node-1.
+/// PostgreSQL runs on node-2, while node-1 has an engine of its own, the same image and no load.
 /// </summary>
-public sealed class A_database_on_a_volume
+public sealed class A_database_on_a_volume : IAsyncDisposable
 {
-    private readonly string _port = $"{Ports.Free()}";
     private readonly string _metrics = $"127.0.0.1:{Ports.Free()}";
-    private readonly ConcurrentQueue<int> _acknowledged = [];
+    private readonly CountedCommits _commits = new();
+
+    public ValueTask DisposeAsync() => _commits.DisposeAsync();
 
     [Fact]
     public async Task Keeps_every_commit_across_an_update_a_crash_a_drain_and_the_return_of_its_node()
@@ -35,39 +33,30 @@ public sealed class A_database_on_a_volume
         await c.OkAsync("node", "activate", "node-1");
         await c.CreateAsync("load", "exec sleep 100000", "--replicas", "2", "--constraint", "node.hostname==node-2");
         await c.RunsAsync("load", 2);
-        await Wait.Until("the table is created", async () => (await SqlAsync("create table if not exists commits (n int)")).Exit == 0);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        Task writing = WriteAsync(stop.Token);
-        try
-        {
-            SwarmTask task = await ContinuesAsync(c, after: null);
+        await _commits.StartAsync();
+        SwarmTask task = await ContinuesAsync(c, after: null);
 
-            await c.OkAsync("service", "update", "db", "--env-add", "LEVEL=debug", "--update-monitor", "1s", "--detach=false");
-            task = await ContinuesAsync(c, task);
+        await c.OkAsync("service", "update", "db", "--env-add", "LEVEL=debug", "--update-monitor", "1s", "--detach=false");
+        task = await ContinuesAsync(c, task);
 
-            await KillAsync(engine, task);
-            task = await ContinuesAsync(c, task);
+        await KillAsync(engine, task);
+        task = await ContinuesAsync(c, task);
 
-            await c.OkAsync("node", "drain", "node-2");
-            await WaitsAsync(c, "drained");
-            await c.OkAsync("node", "activate", "node-2");
-            task = await ContinuesAsync(c, task);
+        await c.OkAsync("node", "drain", "node-2");
+        await WaitsAsync(c, "drained");
+        await c.OkAsync("node", "activate", "node-2");
+        task = await ContinuesAsync(c, task);
 
-            await node.KillAsync();
-            await KillAsync(engine, task);
-            await WaitsAsync(c, "down");
-            node.Start();
-            task = await ContinuesAsync(c, task);
+        await node.KillAsync();
+        await KillAsync(engine, task);
+        await WaitsAsync(c, "down");
+        node.Start();
+        task = await ContinuesAsync(c, task);
 
-            await c.RemoveAsync("db");
-            await CreateAsync(c);
-            await ContinuesAsync(c, task);
-        }
-        finally
-        {
-            await stop.CancelAsync();
-            await writing;
-        }
+        await c.RemoveAsync("db");
+        await CreateAsync(c);
+        await ContinuesAsync(c, task);
+        await _commits.StopAsync();
 
         Assert.Equal(404, await other.SendAsync(HttpMethod.Get, "/volumes/pgdata"));
         await Wait.Until("no task is counted as waiting", async () => await WaitingTasksAsync() == "0");
@@ -88,7 +77,8 @@ public sealed class A_database_on_a_volume
         Assert.Contains("swarmctl volume rm pgdata --node node-2", released.Errors, StringComparison.Ordinal);
         string first = (await c.NodeAsync("node-1")).Id;
         await c.RunsAsync("db", 1, t => t.NodeId == first);
-        await Wait.Until("the database is empty", async () => await SqlAsync("select to_regclass('commits') is null") is { Output: "t\n" });
+        await Wait.Until(
+            "the database is empty", async () => await _commits.SqlAsync("select to_regclass('commits') is null") is { Output: "t\n" });
         using var inspected = JsonDocument.Parse(await c.OkAsync("volume", "inspect", "pgdata", "--format", "json"));
         Assert.Equal(
             ["node-1", "node-2"],
@@ -109,23 +99,14 @@ public sealed class A_database_on_a_volume
     private Task<string> CreateAsync(SkepCluster c) => c.OkAsync(
         "service", "create", "--name", "db", "--image", "postgres:1", "--user", "nobody", "--network", "host", "--restart-delay", "1s",
         "--mount", "type=volume,source=pgdata,target=/data", "--stop-signal", "SIGINT", "--command", "/bin/sh", "--args",
-        "-c,test -f /data/PG_VERSION || initdb -D /data -U postgres -A trust --no-sync || exit; "
-        + $"exec postgres -D /data -h 127.0.0.1 -p {_port} -k /tmp");
+        $"-c,{CountedCommits.Initialize("/data")}; exec {_commits.Serve("/data")}");
 
     // Waits for another task that takes further commits, and checks that it has all that were acknowledged before.
     private async Task<SwarmTask> ContinuesAsync(SkepCluster c, SwarmTask? after)
     {
         SwarmTask task = (await c.RunsAsync("db", 1, t => t.Id != after?.Id))[0];
         Assert.Equal((await c.NodeAsync("node-2")).Id, task.NodeId);
-        int before = _acknowledged.Count;
-        await Wait.Until(
-            "the database takes commits",
-            () => Task.FromResult(_acknowledged.Count >= before + 5),
-            async () => (await c.CtlAsync("service", "logs", "db")).Output);
-        int[] acknowledged = [.. _acknowledged];
-        string rows = (await SqlAsync("select n from commits")).Ok;
-        Assert.Empty(acknowledged.Except(
-            rows.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static n => int.Parse(n, CultureInfo.InvariantCulture))));
+        await _commits.ContinueAsync(async () => (await c.CtlAsync("service", "logs", "db")).Output);
         return task;
     }
 
@@ -144,20 +125,4 @@ public sealed class A_database_on_a_volume
     private async Task<string> WaitingTasksAsync() => Regex.Match(
         (await Shell.RunAsync("curl", ["-sSf", "--noproxy", "*", "-m", "10", $"http://{_metrics}/metrics"])).Ok,
         @"(?m)^skep_volumes_waiting_tasks(?:\{.*\})? (\d+)").Groups[1].Value;
-
-    private async Task WriteAsync(CancellationToken stop)
-    {
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        for (int n = 0; !stop.IsCancellationRequested; n++)
-        {
-            if ((await SqlAsync($"insert into commits values ({n})")).Exit == 0)
-            {
-                _acknowledged.Enqueue(n);
-            }
-            await pace.WaitForNextTickAsync(CancellationToken.None);
-        }
-    }
-
-    private Task<Said> SqlAsync(string statement) =>
-        Shell.RunAsync($"{ImageTar.PostgresHome}/bin/psql", ["-XqAt", "-h", "127.0.0.1", "-p", _port, "-U", "postgres", "-c", statement]);
 }

@@ -18,6 +18,7 @@ public abstract class VolumeCluster
     protected VolumeCluster() => Volumes = new(Cluster.Store, Delete, Cluster.Time, NullLogger<VolumesService>.Instance)
     {
         InspectOnNode = (node, volume, _) => Task.FromResult(Inspect(node.Id, volume)),
+        FindDirectories = (nodes, paths, _) => Task.FromResult(FindDirectories(nodes, paths)),
     };
 
     private protected LittleManager Cluster { get; } = new() { HasScheduler = true };
@@ -43,6 +44,8 @@ public abstract class VolumeCluster
 
     /// <summary>What a node has on its disk; null if its agent cannot tell.</summary>
     protected virtual DiskVolume? Inspect(string node, string volume) => null;
+
+    private protected virtual BindSearch FindDirectories(List<Node> nodes, IEnumerable<string> paths) => BindSearch.None;
 
     protected void Create(string name = Db, string source = "data", ulong replicas = 1, Action<ServiceSpec>? change = null) =>
         Cluster.Create(

@@ -11,6 +11,7 @@ export function useOtherTroubles(seesCluster: boolean, status?: ClusterStatusRes
   const coordination = useWatch("CoordinationOverview/Status", seesCluster && {});
   const troubles: OtherTrouble[] = [
     ...(incidents.response?.incidents?.filter(({ kind }) => kind === "disk") ?? []),
+    ...firstOf("Cloned machines", "nodes", status?.clone_problems),
     ...firstOf("Routes", "routes", status?.route_problems, status?.more_route_problems),
     ...firstOf("Volumes", "volumes", status?.volume_problems),
     ...firstOf("Images", "managers", status?.image_problems),

@@ -1,6 +1,8 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Executors;
+using Skep.Agent.Tasks;
+using Skep.Agent.Volumes;
 using Skep.Storage;
 using Skep.V1;
 
@@ -9,7 +11,7 @@ namespace Skep.Agent.Connections;
 /// <summary>Serves the leader's sessions for volumes. A volume has one at a time: a new one ends that of an earlier leader.</summary>
 /// <param name="volumes">Null if the node has no engine.</param>
 internal sealed partial class VolumeSessions(
-    IVolumeDirectories? volumes, DumpCommands commands, string cacheDirectory, TimeProvider time, ILogger logger)
+    IVolumeDirectories? volumes, Worker worker, string cacheDirectory, TimeProvider time, ILogger logger)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Session> _latest = new(StringComparer.Ordinal);
@@ -19,7 +21,8 @@ internal sealed partial class VolumeSessions(
         var session = new Session(
             CancellationTokenSource.CreateLinkedTokenSource(leader.Gone), new(TaskCreationOptions.RunContinuationsAsynchronously));
         Task previous = request.OperationId.Length > 0 ? Supersede(request.Volume, session) : Task.CompletedTask;
-        var steps = new VolumeSteps(request, volumes, commands, cacheDirectory, time);
+        var steps = new VolumeSteps(request, volumes, new(worker), cacheDirectory, time);
+        BackupDowntime? downtime = null;
         try
         {
             await new VolumeConnection(leader, responses, time).ServeAsync(RunAsync, session.Ending.Token);
@@ -36,6 +39,9 @@ internal sealed partial class VolumeSessions(
         }
         finally
         {
+            downtime?.End();
+            downtime?.Dispose();
+
             // Not awaited: deleting a large tree takes long, and tasks may be stopped until the leader has the response.
             _ = CleanUpAsync(request.Volume, session, steps, previous);
         }
@@ -43,7 +49,20 @@ internal sealed partial class VolumeSessions(
         async Task<VolumeStepResult> RunAsync(VolumeStep step, Stream input, Stream output, CancellationToken ct)
         {
             await previous.WaitAsync(ct);
-            return await steps.RunAsync(step, input, output, ct);
+            if (step.Action != VolumeStep.Types.Action.ExpectStop)
+            {
+                return await steps.RunAsync(step, input, output, ct);
+            }
+            downtime ??= new(worker, request.Volume, step.MaxDowntime.ToTimeSpan(), volume => HasOtherSession(volume, session), time);
+            return new();
+        }
+    }
+
+    private bool HasOtherSession(string volume, Session own)
+    {
+        lock (_gate)
+        {
+            return _latest.GetValueOrDefault(volume) is { } latest && latest != own;
         }
     }
 

@@ -22,6 +22,7 @@ internal sealed class VolumeSteps(
     public Task<VolumeStepResult> RunAsync(VolumeStep step, Stream input, Stream output, CancellationToken ct) => step.Action switch
     {
         StepAction.Measure => MeasureAsync(ct),
+        StepAction.Claim when step.ReplacedVolume.Length > 0 => WithoutResult(SetAsideAsync(step.ReplacedVolume, ct)),
         StepAction.Claim => WithoutResult(ClaimAsync(session.Volume, ct)),
         StepAction.Stage => WithoutResult(StageAsync((long)step.SizeBytes, ct)),
         StepAction.Send when step.Command.Length > 0 => WithoutResult(commands.DumpAsync(step, output, ct)),
@@ -30,6 +31,7 @@ internal sealed class VolumeSteps(
         StepAction.Activate when step.Command.Length > 0 => WithoutResult(commands.LoadAsync(step, session.Volume, Staged, ct)),
         StepAction.Activate => WithoutResult(ActivateAsync(step.ReplacedVolume, ct)),
         StepAction.Discard => DiscardAsync(ct),
+        StepAction.CheckUnused when step.AllowsReaders => WithoutResult(Engine.CheckUnwrittenAsync(session.Volume, ct)),
         StepAction.CheckUnused => WithoutResult(Engine.CheckUnusedAsync(session.Volume, ct)),
         StepAction.Mark => WithoutResult(Engine.MarkAsync(session.Volume, step.Identity, ct)),
         StepAction.BackUp => BackUpAsync(step, ct),
@@ -73,6 +75,19 @@ internal sealed class VolumeSteps(
         return volume.TryClaim(session.OperationId) ? volume
             : throw new IOException(
                 $"it already has data in volume {name}; if that is not needed, delete it with swarmctl volume rm --node");
+    }
+
+    // It can be repeated: once the data is set aside, the volume is empty.
+    private async Task SetAsideAsync(string name, CancellationToken ct)
+    {
+        await Engine.CheckUnusedAsync(session.Volume, ct);
+        VolumeDirectory volume = await Engine.CreateAsync(session.Volume, ct);
+        await Engine.CreateAsync(name, ct);
+        if (!volume.TryClaim(session.OperationId))
+        {
+            volume.MoveDataTo(await ClaimAsync(name, ct));
+            await ClaimAsync(session.Volume, ct);
+        }
     }
 
     private async Task StageAsync(long sizeBytes, CancellationToken ct)

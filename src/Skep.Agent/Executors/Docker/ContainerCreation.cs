@@ -1,5 +1,6 @@
 using System.Net;
 using Docker.DotNet.Models;
+using Skep.Specs;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -14,6 +15,9 @@ internal sealed class ContainerCreation(
 
     /// <summary>The engine's warnings when it created the container.</summary>
     public string Warnings { get; private set; } = "";
+
+    /// <summary>The task's volumes as of its last update, which may have added some of its image.</summary>
+    public IReadOnlyList<string> MountedVolumes { private get; set; } = NamedVolumes.MountedBy(task);
 
     /// <summary>Returns the task's container, which it creates unless it exists.</summary>
     public async Task<ContainerInspectResponse> ProvideAsync(CreateContainerParameters request, CancellationToken ct)
@@ -48,10 +52,10 @@ internal sealed class ContainerCreation(
     {
         try
         {
-            await services.Engine.CallAsync(
-                (c, token) => c.Containers.RemoveContainerAsync(
-                    name, new ContainerRemoveParameters { RemoveVolumes = true, Force = true }, token),
-                ct);
+            if ((await watch.InspectAsync(ct)).Container is { } container)
+            {
+                await new AnonymousVolumes(container, services).RemoveContainerAsync(force: true, MountedVolumes, ct);
+            }
         }
         catch (EngineException e) when (e.StatusCode == HttpStatusCode.NotFound)
         {

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Skep.V1;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -14,14 +13,16 @@ internal sealed class DiskInspections(TimeProvider time)
     private readonly ConcurrentDictionary<string, Task> _hanging = new(StringComparer.Ordinal);
 
     /// <param name="inspect">Blocks while it reads the disk.</param>
-    public async Task<DiskVolume> RunAsync(string volume, Func<DiskVolume> inspect, CancellationToken ct)
+    /// <returns>Null if the file system does not respond.</returns>
+    public async Task<T?> RunAsync<T>(string volume, Func<T> inspect, CancellationToken ct)
+        where T : class
     {
         if (_hanging.GetValueOrDefault(volume) is { IsCompleted: false })
         {
-            return Unresponsive(volume);
+            return null;
         }
         _hanging.TryRemove(volume, out _);
-        Task<DiskVolume> reading = Task.Run(inspect, ct);
+        Task<T> reading = Task.Run(inspect, ct);
         try
         {
             return await reading.WaitAsync(Timeout, time, ct);
@@ -29,10 +30,7 @@ internal sealed class DiskInspections(TimeProvider time)
         catch (TimeoutException)
         {
             _hanging[volume] = reading;
-            return Unresponsive(volume);
+            return null;
         }
     }
-
-    private static DiskVolume Unresponsive(string volume) =>
-        new() { Name = volume, Exists = true, HasData = true, Error = "its file system does not respond" };
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Docker.DotNet.Models;
 using Docker.Swarmkit.V1;
@@ -16,7 +17,7 @@ namespace Skep.Agent.Executors.Docker;
 /// node it finds what was done before, and creates or starts nothing twice. Source: moby/moby
 /// daemon/cluster/executor/container/controller.go.
 /// </summary>
-internal sealed class DockerController : IController, IReachableController, IExecController, IFileController
+internal sealed class DockerController : IController, IReachableController, IExecController, IFileController, IImageVolumeController
 {
     // Docker's exit code for a container whose end it has not observed.
     private const int UnknownExitCode = 255;
@@ -61,6 +62,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     public Task UpdateAsync(SwarmTask task, CancellationToken ct)
     {
         _stop.Grace = GraceOf(task);
+        _creation.MountedVolumes = NamedVolumes.MountedBy(task);
         return Task.CompletedTask;
     }
 
@@ -100,6 +102,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             await _engineApi.BeforeStartAsync(created, ct);
             await _mounts.OpenSandboxAsync(_files, ct);
             await AttachAsync(created, ct);
+            new AnonymousVolumes(created, _services).MarkStart();
             _hasRequestedStart = true;
             try
             {
@@ -239,6 +242,18 @@ internal sealed class DockerController : IController, IReachableController, IExe
 
     public async Task<ContainerStatus?> GetContainerStatusAsync(CancellationToken ct) =>
         (await _watch.RecentAsync(ct)).Container is { } container ? StatusOf(container) : null;
+
+    public async Task<List<ImageVolume>> FindImageVolumesAsync(CancellationToken ct)
+    {
+        Inspection inspection = await _watch.RecentAsync(ct);
+        if (inspection.Container is not { } container)
+        {
+            return [];
+        }
+        DateTimeOffset? startedAt =
+            inspection.WasStarted ? DateTimeOffset.Parse(container.State!.StartedAt, CultureInfo.InvariantCulture) : null;
+        return await Task.Run(() => new AnonymousVolumes(container, _services).Inspect(startedAt), ct);
+    }
 
     public Task CheckRuntimeAsync(CancellationToken ct) => _watch.InspectAsync(ct);
 

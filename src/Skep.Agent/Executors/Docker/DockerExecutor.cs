@@ -170,13 +170,15 @@ public sealed class DockerExecutor : IExecutor
         var watch = new ContainerWatch(container.ID, taskId, _services);
         try
         {
+            if ((await watch.InspectAsync(ct)).Container is not { } inspected)
+            {
+                return;
+            }
+
             // The node may have been restarted during the task's grace period.
-            TimeSpan grace = (await watch.InspectAsync(ct)).Container?.Config?.StopTimeout ?? ContainerStop.DefaultGrace;
+            TimeSpan grace = inspected.Config?.StopTimeout ?? ContainerStop.DefaultGrace;
             await new ContainerStop(container.ID, taskId, watch, _services) { Grace = grace }.StopAsync(ct);
-            await _services.Engine.CallAsync(
-                (c, token) => c.Containers.RemoveContainerAsync(
-                    container.ID, new ContainerRemoveParameters { Force = true, RemoveVolumes = true }, token),
-                ct);
+            await new AnonymousVolumes(inspected, _services).RemoveContainerAsync(force: true, mounted: [], ct);
             DockerLog.OrphanRemoved(_logger, container.Names?.FirstOrDefault() ?? container.ID);
         }
         catch (EngineException e) when (e.StatusCode == HttpStatusCode.NotFound)

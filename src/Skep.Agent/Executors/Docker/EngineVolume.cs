@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Skep.Linux;
 using Skep.Specs;
 using Skep.Storage;
 using Skep.V1;
@@ -9,9 +10,6 @@ namespace Skep.Agent.Executors.Docker;
 internal sealed class EngineVolume(JsonNode json)
 {
     private const int MaxErrorChars = 200;
-
-    // Tells the directories of this machine from those of a clone, which has the same inodes.
-    private static readonly string BootId = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
 
     public string Name => Field("Name");
 
@@ -51,7 +49,9 @@ internal sealed class EngineVolume(JsonNode json)
         try
         {
             DiskVolume volume = IdentityFile.Inspect();
-            (volume.Name, volume.DirectoryKey) = (Name, $"{BootId}:{volume.DirectoryKey}");
+
+            // A clone of this machine has the same inodes.
+            (volume.Name, volume.DirectoryKey) = (Name, $"{BootId.OfKernel}:{volume.DirectoryKey}");
             return volume;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

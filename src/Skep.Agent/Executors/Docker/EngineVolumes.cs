@@ -11,6 +11,9 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
 {
     private const int MaxNameChars = 200;
 
+    // As the engine creates it: rwxr-xr-x.
+    private const UnixFileMode CreatedPathMode = (UnixFileMode)0b111_101_101;
+
     private static readonly string EventsPath = "/events?filters=" + Uri.EscapeDataString("""{"type":["volume"]}""");
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RemovalInterval = TimeSpan.FromMilliseconds(200);
@@ -56,6 +59,20 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         return report;
     }
 
+    public async Task<List<BindSource>> InspectPathsAsync(IEnumerable<string> paths, CancellationToken ct)
+    {
+        bool isVisible = await EngineMountNamespace.WhyNotSharedAsync(services.Options.Socket, ct) is null;
+        List<BindSource> found = [];
+        foreach (string path in paths)
+        {
+            BindSource? inspected = isVisible ? await _inspections.RunAsync(path, () => InspectPath(path), ct) : null;
+            found.Add(inspected ?? new() { Path = path });
+        }
+        return found;
+    }
+
+    public void CreatePath(string path) => Directory.CreateDirectory(path, CreatedPathMode);
+
     public async Task WatchAsync(Action onChange, CancellationToken ct)
     {
         using HttpResponseMessage response = await services.Engine.StreamAsync(EventsPath, ct);
@@ -81,13 +98,10 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         return await FindAsync(name, ct) ?? throw new TaskTemporaryException($"the engine did not create volume {name}");
     }
 
-    public async Task CheckUnusedAsync(string name, CancellationToken ct)
-    {
-        if (await ListAsync(new() { Filters = Filters(("volume", name)) }, ct) is [var user, ..])
-        {
-            throw new IOException($"container {user.Names.FirstOrDefault()?.TrimStart('/')} is running with volume {name}; stop it first");
-        }
-    }
+    public Task CheckUnusedAsync(string name, CancellationToken ct) => CheckNoUserAsync(name, static _ => true, ct);
+
+    public Task CheckUnwrittenAsync(string name, CancellationToken ct) =>
+        CheckNoUserAsync(name, container => container.Mounts?.Any(mount => mount.Name == name && mount.RW) != false, ct);
 
     /// <summary>Waits for the containers of this node's removed tasks, which the managers forget before the engine has.</summary>
     public async Task RemoveAsync(string name, CancellationToken ct)
@@ -108,7 +122,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
                 // The containers of ended tasks are kept for their logs, and they hold the volume.
                 foreach (ContainerListResponse ended in users.Where(c => IsOwn(c) && c.State is "created" or "exited"))
                 {
-                    await SendAsync(HttpMethod.Delete, $"/containers/{ended.ID}?v=1", null, ct);
+                    await UnlessGoneAsync(RemoveContainerAsync(ended.ID, ct));
                 }
 
                 await SendAsync(HttpMethod.Delete, PathOf(name), null, ct);
@@ -124,13 +138,43 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
 
     private async Task<DiskVolume> InspectAsync(EngineVolume volume, Dictionary<string, string> writers, CancellationToken ct)
     {
-        DiskVolume disk = await _inspections.RunAsync(volume.Name, volume.Inspect, ct);
+        DiskVolume disk = await _inspections.RunAsync(volume.Name, volume.Inspect, ct)
+            ?? new() { Name = volume.Name, Exists = true, HasData = true, Error = "its file system does not respond" };
         disk.ForeignWriter = writers.GetValueOrDefault(volume.Name, "");
         if (_sizes.Of(volume.DataDirectory) is { } size)
         {
             disk.SizeBytes = size;
         }
         return disk;
+    }
+
+    private async Task CheckNoUserAsync(string name, Func<ContainerListResponse, bool> counts, CancellationToken ct)
+    {
+        if ((await ListAsync(new() { Filters = Filters(("volume", name)) }, ct)).FirstOrDefault(counts) is { } user)
+        {
+            throw new IOException($"container {user.Names.FirstOrDefault()?.TrimStart('/')} is running with volume {name}; stop it first");
+        }
+    }
+
+    private BindSource InspectPath(string path)
+    {
+        try
+        {
+            return HostDirectory.Inspect(path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            DockerLog.VolumeNotRead(services.Logger, path, e.Message);
+            return new() { Path = path };
+        }
+    }
+
+    private async Task<ContainerInspectResponse> RemoveContainerAsync(string id, CancellationToken ct)
+    {
+        ContainerInspectResponse container =
+            await services.Engine.CallAsync((c, token) => c.Containers.InspectContainerAsync(id, token), ct);
+        await new AnonymousVolumes(container, services).RemoveContainerAsync(force: false, mounted: [], ct);
+        return container;
     }
 
     // For each volume, the name of a running container that writes to it, and is not a task of this node.

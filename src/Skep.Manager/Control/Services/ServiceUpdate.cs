@@ -48,9 +48,10 @@ internal static class ServiceUpdate
             };
             return service;
         }
-        service.PreviousSpec = service.Spec;
+        ServiceSpec spec = ServiceDefaults.WithLabels(request.Spec, stored.Spec);
+        service.PreviousSpec = DataLabels.CopyTo(service.Spec, spec);
         service.PreviousSpecVersion = service.SpecVersion;
-        service.Spec = ServiceDefaults.WithLabels(request.Spec, stored.Spec);
+        service.Spec = spec;
         service.SpecVersion = specVersion;
         service.UpdateStatus = null;
         return service;

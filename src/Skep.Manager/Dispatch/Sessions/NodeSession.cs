@@ -16,6 +16,12 @@ internal sealed class NodeSession(string nodeId, string id)
 
     public string Id => id;
 
+    /// <summary>How many heartbeats this leader has received in the session.</summary>
+    public long Heartbeats { get; set; }
+
+    /// <summary>When the agent will have missed its next heartbeat by a whole period; null before it has a period.</summary>
+    public TimeSpan? SilentAt { get; set; }
+
     /// <summary>Cancelled when the session ends.</summary>
     public CancellationToken Ended => _ended.Token;
 

@@ -147,7 +147,7 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         {
             _sessions.TryGetValue(nodeId, out older);
             _sessions[nodeId] = session;
-            Expect(nodeId, now);
+            session.SilentAt = now + (2 * Expect(nodeId, now));
         }
         older?.End(Refusals.SessionInvalid);
         return session;
@@ -172,8 +172,21 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
     {
         lock (_gate)
         {
-            Get(nodeId, sessionId);
-            return Expect(nodeId, now);
+            NodeSession session = Get(nodeId, sessionId);
+            TimeSpan period = Expect(nodeId, now);
+            session.Heartbeats++;
+            session.SilentAt = now + (2 * period);
+            return period;
+        }
+    }
+
+    /// <summary>The number of heartbeats in a node's session; null if it has none, or its agent has fallen silent.</summary>
+    public long? CountHeartbeatsIfAlive(string nodeId, TimeSpan now)
+    {
+        lock (_gate)
+        {
+            NodeSession? session = _sessions.GetValueOrDefault(nodeId);
+            return session is null || now >= session.SilentAt ? null : session.Heartbeats;
         }
     }
 

@@ -20,6 +20,9 @@ internal static class Refusals
     /// <summary>The leader is busy with other registrations; the agent tries again after its back-off.</summary>
     public static readonly Status Busy = new(StatusCode.Unavailable, "too many nodes are registering concurrently; try again");
 
+    /// <summary>Skep's own: another machine runs as this node, and the agent stops its daemon.</summary>
+    public static Status Cloned(string summary) => new(StatusCode.AlreadyExists, summary);
+
     /// <summary>The node registers too often.</summary>
     public static Status TooManyRegistrations(string nodeId) =>
         new(StatusCode.Unavailable, $"node {nodeId} exceeded rate limit count of registrations");

@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Store;
 using Skep.V1;
@@ -21,6 +22,9 @@ internal sealed class ImageCensus(List<StoredImageName> names, Dictionary<string
 
     public int UnavailableCount => images.Values.Count(IsUnavailable);
 
+    // The digests of the services' present specs.
+    private HashSet<string?> Deployed { get; init; } = [];
+
     private int WantedCopies => CopiesWanted(managers.Select(static m => m.Manager));
 
     /// <summary>Two copies, or one if only one voting manager stays.</summary>
@@ -32,7 +36,9 @@ internal sealed class ImageCensus(List<StoredImageName> names, Dictionary<string
         // The records are read first: blobs are on disk before their image is committed.
         IStoreLists all = store.CaptureLists();
         ManagerBlobs[] managers = StoredImages.Any(all) || own.IsDiskFull ? await ManagerBlobs.ReadAsync(peers, own, ct) : [];
-        return await Task.Run(() => new ImageCensus(StoredImages.Names(all), StoredImages.Images(all), managers), ct);
+        HashSet<string?> deployed = [.. all.List<Service>().Select(static s => ImageUses.Of(s.Spec?.Task)?.Digest)];
+        return await Task.Run(
+            () => new ImageCensus(StoredImages.Names(all), StoredImages.Images(all), managers) { Deployed = deployed }, ct);
     }
 
     public int CopiesOf(StoredImage image) => managers.Count(m => m.Has(image));
@@ -88,6 +94,9 @@ internal sealed class ImageCensus(List<StoredImageName> names, Dictionary<string
             let image = images[entry.Digest]
             let problem = ProblemOf(image)
             where problem is not null
+
+            // Nobody can push an earlier revision's image that has lost its tag. A rollback to it names the problem.
+            where entry.Tag.Length > 0 || Deployed.Contains(entry.Digest) || !IsUnavailable(image)
             orderby IsUnavailable(image) descending, name.Name, entry.Tag
             let version = entry.Tag.Length > 0 ? ":" + entry.Tag : "@" + entry.Digest
             select $"{name.Name}{version}: {problem.Value.Cause}: {problem.Value.Fix}";

@@ -80,7 +80,7 @@ internal static class Handover
             return node is null;
         }
         if (plan.Snapshot.DrainOf(task.Task.NodeId)?.Deadline.ToDateTimeOffset() is not { } deadline || deadline <= plan.Now
-            || !HasStarted(task) || LocalVolumes.TiedTo(plan.Service, task.Task).Count > 0)
+            || !HasStarted(task) || LocalVolumes.IsPinned(plan.Service, task.Task))
         {
             return true;
         }

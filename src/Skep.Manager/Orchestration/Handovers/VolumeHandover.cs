@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Manager.Orchestration;
@@ -24,8 +25,9 @@ internal static class VolumeHandover
             }
             return;
         }
-        PlannedTask? successor = wanted.FindLast(
-            t => VolumeHolds.IsSuccessor(t.Task) && (hold.SuccessorNodeId.Length == 0 || t.Task.NodeId == hold.SuccessorNodeId));
+        PlannedTask? successor = wanted.FindLast(t => VolumeHolds.IsSuccessor(t.Task)
+            && !ImageVolumes.AreMissingIn(t.Task, plan.Service.Spec)
+            && (hold.SuccessorNodeId.Length == 0 || t.Task.NodeId == hold.SuccessorNodeId));
         if (successor is null && (wanted.Find(Handover.HasStarted) ?? wanted.LastOrDefault()) is { } old)
         {
             var succession = new Succession(old.Id, HandoverCause.Volume, StopsFirst: true);
@@ -70,7 +72,8 @@ internal static class VolumeHandover
     {
         if (plan.IsDirty(old) && old.Task is var task)
         {
-            (next.Spec, next.SpecVersion, next.LogDriver) = (task.Spec, task.SpecVersion, task.LogDriver);
+            next.Spec = ImageVolumes.AddTo(task.Spec, plan.Service.Spec, task.Slot);
+            (next.SpecVersion, next.LogDriver) = (task.SpecVersion, task.LogDriver);
             (next.ServiceAnnotations, next.Endpoint) = (task.ServiceAnnotations, new() { Spec = task.Endpoint?.Spec });
         }
     }

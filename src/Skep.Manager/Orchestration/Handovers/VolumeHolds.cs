@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
@@ -28,14 +29,30 @@ internal static class VolumeHolds
     /// Whether a task waits to start on a node that its volumes have left or have not reached, or runs on a copy that a newer one has
     /// displaced.
     /// </summary>
-    public static bool IsMisplaced(IStoreView view, SwarmTask task) =>
-        task.NodeId.Length > 0 && LocalVolumes.MountsAny(task.Spec) && MustFollowVolumes(view, task)
-        && !VolumeTies.Of(VolumesOf(view, task), task.ServiceAnnotations?.Name ?? "", name => StoredVolumes.Find(view, name))
-            .Allow(task.NodeId);
+    public static bool IsMisplaced(IStoreView view, SwarmTask task) => MissesFoundData(view, task)
+        || (task.NodeId.Length > 0 && LocalVolumes.MountsAny(task.Spec) && MustFollowVolumes(view, task)
+            && !VolumeTies.Of(VolumesOf(view, task), task.ServiceAnnotations?.Name ?? "", name => StoredVolumes.Find(view, name))
+                .Allow(task.NodeId));
 
     /// <summary>Whether a task was prepared for the end of an operation, and still waits.</summary>
     public static bool IsSuccessor(SwarmTask task) =>
         task.DesiredState == TaskState.Ready && Succession.Of(task)?.Cause == HandoverCause.Volume;
+
+    // The task was created or placed before a node reported the data that pins its service.
+    private static bool MissesFoundData(IStoreView view, SwarmTask task)
+    {
+        if (task.HasEnded() || view.Get<Service>(task.ServiceId) is not { Spec: { } spec })
+        {
+            return false;
+        }
+        bool isAssigned = task.NodeId.Length > 0;
+        if (isAssigned && TaskFacts.IsUnreachable(view.Get<Node>(task.NodeId)))
+        {
+            return false;
+        }
+        return ImageVolumes.AreMissingIn(task, spec)
+            || (isAssigned && task.Observed() <= TaskState.Ready && HostBinds.NodeOf(spec) is { } nodeId && nodeId != task.NodeId);
+    }
 
     private static bool MustFollowVolumes(IStoreView view, SwarmTask task)
     {

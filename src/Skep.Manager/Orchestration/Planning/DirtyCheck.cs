@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Specs.Labels;
 
 namespace Skep.Manager.Orchestration;
@@ -35,6 +36,7 @@ internal sealed class DirtyCheck(Service service)
         {
             return true;
         }
+        had = ImageVolumes.RemoveFrom(had);
         TaskSpec wanted = _spec.Clone();
         if (IsPulled(task) && wanted.Container is { } container && had.Container is { } hadContainer)
         {

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Specs;
 
 namespace Skep.Manager.Orchestration;
 
@@ -11,7 +12,7 @@ internal static class NewTask
     public static SwarmTask Of(Service service, Cluster? cluster, SlotKey key, TaskState desired, string id, DateTimeOffset now)
     {
         ServiceSpec spec = service.Spec;
-        TaskSpec taskSpec = spec.Task ?? new();
+        TaskSpec taskSpec = ImageVolumes.AddTo(spec.Task ?? new(), spec, key.Slot);
         var task = new SwarmTask
         {
             Id = id,

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration.Updates;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
@@ -55,7 +56,8 @@ internal sealed class ServiceSnapshot
                 _drains[node.Id] = drain;
             }
         }
-        foreach (SwarmTask task in Tasks.Where(static t => t.IsWanted() && LocalVolumes.MountsAny(t.Spec)))
+        bool hasFoundData = ImageVolumes.Of(Service?.Spec).Count > 0 || HostBinds.NodeOf(Service?.Spec) is not null;
+        foreach (SwarmTask task in Tasks.Where(t => t.IsWanted() && (hasFoundData || LocalVolumes.MountsAny(t.Spec))))
         {
             if (VolumeHolds.Of(view, task) is { } hold)
             {

@@ -163,7 +163,7 @@ internal static class RestartSupervisor
     private static bool WaitsForWriter(ServicePlan plan, Slot slot, PlannedTask task) => slot.Tasks
         .TakeWhile(t => t != task)
         .Any(old => !old.IsWanted && Handover.HasStarted(old) && (task.Task.NodeId.Length == 0 || task.Task.NodeId == old.Task.NodeId))
-        && LocalVolumes.TiedTo(plan.Service, task.Task).Count > 0;
+        && LocalVolumes.IsPinned(plan.Service, task.Task);
 
     // The timeout starts at the stop request, which is the old task's last change and may come long after the new task was created.
     private static DateTimeOffset StopDeadline(ServicePlan plan, Slot slot, PlannedTask task) => slot.Tasks

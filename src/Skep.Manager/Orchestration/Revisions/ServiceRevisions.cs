@@ -1,5 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 using State = Skep.V1.Revision.Types.State;
@@ -44,10 +46,10 @@ internal static class ServiceRevisions
     /// <summary>Whether two specs differ at most by scaling, restarts and registry credentials.</summary>
     public static bool IsSame(ServiceSpec a, ServiceSpec b) => Comparable(a).Equals(Comparable(b));
 
-    /// <summary>A copy of a spec without what scaling, restarts and registry logins change.</summary>
+    /// <summary>A copy of a spec without what scaling, restarts, registry logins and pins change.</summary>
     public static ServiceSpec Comparable(ServiceSpec spec)
     {
-        ServiceSpec copy = spec.Clone();
+        ServiceSpec copy = DataLabels.CopyTo(spec, source: null).Clone();
         copy.Replicated?.Replicas = 0;
         copy.Task?.ForceUpdate = 0;
         copy.Task?.Container?.PullOptions = null;
@@ -65,7 +67,7 @@ internal static class ServiceRevisions
     public static bool Record(
         WriteTransaction tx, Service? before, Service after, ChangeAuthor author, DateTimeOffset now, string? failure = null)
     {
-        StoredRevisions record = before is null ? new() : CatchUp(tx, before, now);
+        StoredRevisions record = before is null ? new() { CreatedByVersion = SkepMark.Version } : CatchUp(tx, before, now);
         if (failure is not null && !IsSame(before!.Spec, after.Spec))
         {
             (record.Revisions[0].State, record.Revisions[0].Message, record.Revisions[0].HealthyAt) = (State.Failed, failure, null);
@@ -125,7 +127,7 @@ internal static class ServiceRevisions
         record.Revisions.Insert(0, revision);
         if (service.Spec.CalculateSize() <= MaxSpecBytes)
         {
-            Specs.Put(tx, KeyOf(service.Id, revision), service.Spec);
+            Specs.Put(tx, KeyOf(service.Id, revision), DataLabels.CopyTo(service.Spec, source: null));
         }
         return same?.State == State.Healthy;
     }

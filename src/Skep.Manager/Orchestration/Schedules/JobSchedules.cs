@@ -13,12 +13,6 @@ internal static class JobSchedules
 {
     public const int MaxRuns = 10;
 
-    /// <summary>
-    /// After a smaller step back of the clock no time is repeated. A larger one corrects a wrong clock, as in cron: waiting for that
-    /// clock's time could take years.
-    /// </summary>
-    public static readonly TimeSpan ClockCorrection = TimeSpan.FromHours(3);
-
     /// <summary>The states by service.</summary>
     public static StoredKind<JobSchedule> Stored { get; } = new("skep.job-schedule.v1", JobSchedule.Parser);
 
@@ -32,8 +26,12 @@ internal static class JobSchedules
         }
         JobSchedule state = stored?.Clone() ?? new();
         DateTimeOffset handled = state.HandledUntil?.ToDateTimeOffset() ?? DateTimeOffset.MinValue;
-        (string, string, bool) settings =
-            (expression, labels[SkepLabels.TimeZone] ?? "", service.Spec.ReplicatedJob?.TotalCompletions == 0);
+        if (state.ClonedSpecVersion != (service.SpecVersion?.Index ?? 0))
+        {
+            state.ClearClonedSpecVersion();
+        }
+        bool isSuspended = state.HasClonedSpecVersion || service.Spec.ReplicatedJob?.TotalCompletions == 0;
+        (string, string, bool) settings = (expression, labels[SkepLabels.TimeZone] ?? "", isSuspended);
         if (settings != (state.Schedule, state.TimeZone, state.Suspended))
         {
             // Times before the update were not missed.
@@ -41,22 +39,16 @@ internal static class JobSchedules
             DateTimeOffset updated = service.Meta?.UpdatedAt?.ToDateTimeOffset() ?? now;
             handled = updated > handled ? updated : handled;
         }
-        Advance(state, handled - now > ClockCorrection ? now : handled);
+        Advance(state, handled, now);
         return state;
     }
 
     /// <summary>Marks all times up to one as handled, and finds the next.</summary>
-    public static void Advance(JobSchedule state, DateTimeOffset until)
+    public static void Advance(JobSchedule state, DateTimeOffset until, DateTimeOffset now)
     {
-        (state.HandledUntil, state.Error) = (until.ToTimestamp(), "");
-        try
-        {
-            state.NextAt = state.Suspended ? null : CronSchedule.Parse(state.Schedule, state.TimeZone).NextAfter(until)?.ToTimestamp();
-        }
-        catch (FormatException e)
-        {
-            (state.NextAt, state.Error) = (null, e.Message);
-        }
+        var times = Timetable.Of(state.Schedule, state.TimeZone, until, now);
+        state.HandledUntil = times.HandledUntil;
+        (state.NextAt, state.Error) = state.Suspended ? (null, "") : (times.NextAt, times.Error);
     }
 
     /// <param name="scheduledAt">Null for a run that a user has started.</param>

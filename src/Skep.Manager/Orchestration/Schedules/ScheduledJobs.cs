@@ -81,7 +81,7 @@ internal static class ScheduledJobs
         {
             JobSchedules.Begin(state, number, state.NextAt, now);
         }
-        JobSchedules.Advance(state, now);
+        JobSchedules.Advance(state, until: now, now);
     }
 
     // The history of a global job is limited per node, so it would grow with every node that is replaced.

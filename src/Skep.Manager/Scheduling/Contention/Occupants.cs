@@ -50,5 +50,5 @@ internal sealed class Occupants
     /// <summary>Whether a stopped task would get a replacement, which can run on any node.</summary>
     public bool IsReplaceable(SwarmTask task) => IsReplica(task)
         && ServiceDefaults.RestartConditionOf(task.Spec) != RestartPolicy.Types.RestartCondition.None
-        && LocalVolumes.TiedTo(_services[task.ServiceId], task).Count == 0;
+        && !LocalVolumes.IsPinned(_services[task.ServiceId], task);
 }

@@ -41,7 +41,8 @@ internal static class BackupRequests
             throw Refusal.Invalid($"invalid snapshot {UserText.Short(request.Snapshot)}: expected an ID from swarmctl volume snapshots");
         }
         VolumeOperation operation = VolumeChecks.NewOperation(view, [request.Volume], now);
-        (operation.Kind, operation.Description) = (Kind.Restore, $"restore of volume {request.Volume}");
+        operation.Kind = Kind.Restore;
+        operation.Description = request.IsImport ? $"import into volume {request.Volume}" : $"restore of volume {request.Volume}";
         operation.NodeId = VolumeChecks.FindNode(view, request.Volume) ?? "";
         CheckTasks(new(view, operation), request.Command, request.Service);
         operation.TargetNodeId = TargetOf(view, request, operation.NodeId);
@@ -130,7 +131,7 @@ internal static class BackupRequests
         }
         if (present.Length > 0 && request is { Command: "", Replace: false })
         {
-            throw Refusal.Precondition($"volume {request.Volume} exists; restore to a new name, or add --replace, which keeps its data");
+            throw Refusal.Precondition($"volume {request.Volume} exists; use a new name, or add --replace, which keeps its data");
         }
         if (present.Length > 0 && request is { NodeId: "", Command: "" } && TaskFacts.IsUnreachable(view.Get<Node>(present)))
         {

@@ -3,6 +3,7 @@ using Skep.Api;
 using Skep.Manager.Moves;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
@@ -99,6 +100,10 @@ internal sealed class MoveRequests(WriteTransaction tx, IReadOnlyList<NodeState>
         foreach (SwarmTask task in tasks)
         {
             Service service = tx.Get<Service>(task.ServiceId)!;
+            if (HostBinds.NodeOf(service.Spec) is { } bound && bound != node.Node.Id)
+            {
+                return $"task {ObjectNames.ServiceAndSlot(task)} also binds a directory of node {VolumeChecks.NameOf(tx, bound)}";
+            }
             var required = TaskRequirements.Of(service, ServiceNetworks.Of(tx, service.Spec));
             if (Feasibility.FirstFailure(required, node) is not FeasibilityFilters.None and var failure)
             {

@@ -96,9 +96,15 @@ internal static class VolumeChecks
         !Feasibility.IsReady(node) ? $"it is {VolumeWait.StateOf(node)}"
         : !CanOperate(node) ? "it is a Docker Engine or runs an earlier release"
         : string.IsNullOrEmpty(node.Description.Engine.EngineVersion) ? "it has no container engine"
-        : volumes.FirstOrDefault(name => StoredVolumes.Find(view, name)?.CopyOn(node.Id) is { Released: true }) is { } old
-        ? $"it has an old copy; delete that first: swarmctl volume rm {old} --node {NameOf(view, node.Id)}"
-        : null;
+        : WhyOldCopyBlocks(view, node, volumes);
+
+    // A complete copy is set aside by a node that can do so.
+    private static string? WhyOldCopyBlocks(IStoreView view, Node node, IEnumerable<string> volumes)
+    {
+        string? old = volumes.FirstOrDefault(name => StoredVolumes.Find(view, name)?.CopyOn(node.Id) is { Released: true } copy
+            && (copy.Incomplete || !node.Supports(Feature.ExtendedVolumeSteps)));
+        return old is null ? null : $"it has an old copy; delete that first: swarmctl volume rm {old} --node {NameOf(view, node.Id)}";
+    }
 
     private static bool CanOperate(Node node) => node.Supports(Feature.VolumeOperations);
 }

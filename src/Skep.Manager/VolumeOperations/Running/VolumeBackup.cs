@@ -1,4 +1,7 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
+using Skep.Store;
 using Skep.V1;
 using StepAction = Skep.V1.VolumeStep.Types.Action;
 
@@ -29,14 +32,15 @@ internal sealed class VolumeBackup(OperationAttempt attempt, BackupVolumeRequest
     private async Task ToRepositoryAsync(IVolumeSession session, CancellationToken ct)
     {
         VolumeStep step = attempt.Read(view => VolumeSessionSteps.InRepository(view, request.Repository, request.Volume));
+        bool mustExist = attempt.Read(view => BackupSchedules.HasSnapshotsIn(view, request.Volume, request.Repository));
         attempt.Step = "opening the repository";
-        await session.RunAsync(new VolumeStep(step) { Action = StepAction.OpenRepository }, ct);
+        await session.RunAsync(new VolumeStep(step) { Action = StepAction.OpenRepository, MustExist = mustExist }, ct);
 
         VolumeStepResult made = await CaptureAsync(session, new(step) { Action = StepAction.BackUp }, output: null, ct);
         attempt.CountBytes((long)made.SizeBytes);
 
         attempt.Step = "verifying the snapshot";
-        step.Snapshot = made.Snapshots.Single().Id;
+        (step.Snapshot, step.SizeBytes) = (made.Snapshots.Single().Id, made.SizeBytes);
         step.Snapshot = (await session.RunAsync(new VolumeStep(step) { Action = StepAction.Verify }, ct)).Snapshots.Single().Id;
 
         // A repository that is never pruned fills its storage, so that is a failure, too.
@@ -56,16 +60,30 @@ internal sealed class VolumeBackup(OperationAttempt attempt, BackupVolumeRequest
         }
         VolumeStepResult result = null!;
         await attempt.PrepareTasksAsync(ct);
+        if (attempt.Read(view => view.Get<Node>(attempt.Operation.NodeId))?.Supports(Feature.ExtendedVolumeSteps) == true)
+        {
+            var limit = VolumeChecks.DowntimeOf(request.MaxDowntime).ToDuration();
+            await session.RunAsync(new VolumeStep { Action = StepAction.ExpectStop, MaxDowntime = limit }, ct);
+        }
         await attempt.WhileStoppedAsync(request.MaxDowntime, ReadAsync, ct);
-        await attempt.SetStageAsync(VolumeHold.Types.Stage.Locked, ct);
+        await attempt.AdvanceAsync(EndDowntime, ct);
         return result;
+
+        void EndDowntime(WriteTransaction tx, StoredVolumeOperation stored)
+        {
+            IEnumerable<string> gaps = tx.List<Service>().SelectMany(service => BackupGaps.Inside(service, request.Volume))
+                .Select(static kept => $"the backup {BackupGaps.Lacks(kept)}");
+            stored.Operation.Warnings.Add([.. result.Warnings.Concat(gaps).Except(stored.Operation.Warnings)]);
+            StoredOperations.SetStage(tx, stored, VolumeHold.Types.Stage.Locked);
+        }
 
         async Task ReadAsync(CancellationToken token)
         {
             attempt.Step = "backing up";
-            await session.RunAsync(StepAction.CheckUnused, token);
+            var noWriter = new VolumeStep { Action = StepAction.CheckUnused, AllowsReaders = true };
+            await session.RunAsync(noWriter, token);
             result = await session.RunAsync(step, input: null, output, token);
-            await session.RunAsync(StepAction.CheckUnused, token);
+            await session.RunAsync(noWriter, token);
         }
     }
 }

@@ -53,7 +53,7 @@ internal sealed class VolumeMove(OperationAttempt attempt)
             IVolumeSession source = await attempt.OpenAsync(attempt.Operation.NodeId, volume, ct);
             size += (await source.RunAsync(StepAction.Measure, ct)).SizeBytes;
             IVolumeSession target = await attempt.OpenAsync(attempt.Operation.TargetNodeId, volume, ct);
-            await target.RunAsync(StepAction.Claim, ct);
+            await target.ClaimAsync(attempt, volume, ct);
             await target.RunAsync(new VolumeStep { Action = StepAction.Stage, SizeBytes = size }, ct);
             _volumes.Add((source, target));
         }

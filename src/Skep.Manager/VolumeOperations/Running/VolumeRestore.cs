@@ -6,14 +6,12 @@ namespace Skep.Manager.VolumeOperations;
 /// <summary>Restores a backup. All of it is on the node and verified before a task stops or a command starts.</summary>
 internal sealed class VolumeRestore(OperationAttempt attempt, RestoreVolumeRequest request)
 {
-    private const int MaxNamePrefix = 200;
-
     public async Task RunAsync(CancellationToken ct)
     {
         IVolumeSession session = await attempt.OpenAsync(attempt.Operation.TargetNodeId, request.Volume, ct);
         if (attempt.Operation.MakesCopy())
         {
-            await session.RunAsync(StepAction.Claim, ct);
+            await session.ClaimAsync(attempt, request.Volume, ct);
         }
         await session.RunAsync(StepAction.Stage, ct);
         string snapshot = await FetchAsync(session, ct);
@@ -33,7 +31,7 @@ internal sealed class VolumeRestore(OperationAttempt attempt, RestoreVolumeReque
 
     private async Task<string> FetchAsync(IVolumeSession session, CancellationToken ct)
     {
-        attempt.Step = "reading the backup";
+        attempt.Step = request.IsImport ? "copying the files" : "reading the backup";
         VolumeStep step = attempt.Read(view => VolumeSessionSteps.InRepository(view, request.Repository, request.Source));
         (step.Action, step.Command, step.Snapshot) =
             (request.File ? StepAction.Receive : StepAction.Fetch, request.Command, request.Snapshot);
@@ -47,7 +45,7 @@ internal sealed class VolumeRestore(OperationAttempt attempt, RestoreVolumeReque
         if (!attempt.Operation.MakesCopy())
         {
             await session.RunAsync(StepAction.CheckUnused, ct);
-            string name = $"{request.Volume[..Math.Min(request.Volume.Length, MaxNamePrefix)]}-replaced-{attempt.Operation.Id[^8..]}";
+            string name = VolumeSessionSteps.ReplacedName(attempt, request.Volume);
             await attempt.AdvanceAsync((tx, stored) => StoredOperations.AddReplacedVolume(tx, stored.Operation, name), ct);
         }
         await session.RunAsync(new VolumeStep { Action = StepAction.Activate, ReplacedVolume = attempt.Operation.ReplacedVolume }, ct);

@@ -8,11 +8,28 @@ namespace Skep.Manager.VolumeOperations;
 /// <summary>Short forms of common steps.</summary>
 internal static class VolumeSessionSteps
 {
+    private const int MaxNamePrefix = 200;
+
     public static Task<VolumeStepResult> RunAsync(this IVolumeSession session, VolumeStep step, CancellationToken ct) =>
         session.RunAsync(step, input: null, output: null, ct);
 
     public static Task<VolumeStepResult> RunAsync(this IVolumeSession session, StepAction action, CancellationToken ct) =>
         session.RunAsync(new VolumeStep { Action = action }, ct);
+
+    /// <summary>Claims a volume on an operation's target. An old copy there becomes a volume of its own.</summary>
+    public static async Task ClaimAsync(this IVolumeSession target, OperationAttempt attempt, string volume, CancellationToken ct)
+    {
+        string aside = attempt.Stored.OldCopies.Contains(volume) ? ReplacedName(attempt, volume) : "";
+        await target.RunAsync(new VolumeStep { Action = StepAction.Claim, ReplacedVolume = aside }, ct);
+        if (aside.Length > 0)
+        {
+            await attempt.WriteAsync((tx, stored) => StoredOperations.SetAside(tx, stored, volume, aside), ct);
+        }
+    }
+
+    /// <summary>The name for the data that an operation replaces.</summary>
+    public static string ReplacedName(OperationAttempt attempt, string volume) =>
+        $"{volume[..Math.Min(volume.Length, MaxNamePrefix)]}-replaced-{attempt.Operation.Id[^8..]}";
 
     /// <summary>A step with the fields that select a volume's repository.</summary>
     public static VolumeStep InRepository(IStoreView view, BackupRepository? repository, string volume) =>

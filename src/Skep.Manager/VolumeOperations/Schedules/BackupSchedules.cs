@@ -2,7 +2,6 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Orchestration;
-using Skep.Specs.Schedules;
 using Skep.Store;
 using Skep.V1;
 
@@ -19,6 +18,18 @@ internal static class BackupSchedules
     private static StoredKind<StoredBackupSchedule> Kind => StoredVolumes.Schedules;
 
     public static StoredBackupSchedule? Find(IStoreView view, string volume) => Kind.Find(view, StoredVolumes.KeyOf(volume));
+
+    /// <summary>All schedules, each with what its backups miss.</summary>
+    public static List<BackupSchedule> WithGaps(IStoreView view)
+    {
+        List<BackupSchedule> schedules = All(view);
+        if (schedules.Count > 0)
+        {
+            var gaps = new BackupGaps(view, schedules);
+            schedules.ForEach(schedule => schedule.Gap = gaps.Of(schedule.Volume) ?? "");
+        }
+        return schedules;
+    }
 
     public static List<BackupSchedule> All(IStoreLists view) =>
         [.. Kind.All(view).Select(static stored => stored.Value.Schedule).OrderBy(static s => s.Volume, StringComparer.Ordinal)];
@@ -37,9 +48,9 @@ internal static class BackupSchedules
             TimeZone = request.TimeZone,
             Keep = backup.Keep,
         };
-        DateTimeOffset next = NextAfter(schedule, now);
-        (schedule.NextAt, schedule.OverdueAt) = (next.ToTimestamp(), (next + Grace).ToTimestamp());
-        return new() { Schedule = schedule, Backup = backup };
+        var stored = new StoredBackupSchedule { Schedule = schedule, Backup = backup };
+        string? error = Restart(stored, now);
+        return error is null ? stored : throw Refusal.Invalid(error);
     }
 
     public static BackupSchedule Set(WriteTransaction tx, StoredBackupSchedule stored)
@@ -81,20 +92,15 @@ internal static class BackupSchedules
     /// <summary>The schedules that a clock has advanced which was ahead, with the times that they should have.</summary>
     public static List<StoredBackupSchedule> CorrectedForClock(IStoreLists view, DateTimeOffset now)
     {
-        List<StoredBackupSchedule> corrected = [];
-        foreach ((_, StoredBackupSchedule stored) in Kind.All(view))
-        {
-            // As for jobs, a small step back of the clock repeats nothing. Otherwise the stored time is never later than this.
-            BackupSchedule schedule = stored.Schedule;
-            if (TryNextAfter(schedule, now + JobSchedules.ClockCorrection) < schedule.NextAt.ToDateTimeOffset()
-                && TryNextAfter(schedule, now) is { } next)
-            {
-                (schedule.NextAt, schedule.OverdueAt) = (next.ToTimestamp(), (next + Grace).ToTimestamp());
-                corrected.Add(stored);
-            }
-        }
+        List<StoredBackupSchedule> corrected =
+            [.. Kind.All(view).Select(static found => found.Value).Where(stored => Timetable.WasClockAhead(HandledUntil(stored), now))];
+        corrected.ForEach(stored => stored.Schedule.Error = Restart(stored, now) ?? stored.Schedule.Error);
         return corrected;
     }
+
+    /// <summary>Whether a backup has succeeded at this location, so that a missing repository means lost snapshots.</summary>
+    public static bool HasSnapshotsIn(IStoreView view, string volume, BackupRepository repository) =>
+        Find(view, volume)?.Schedule is { SucceededAt: not null } schedule && schedule.Location == repository.Location;
 
     /// <summary>Starts one backup for all times that have passed.</summary>
     /// <returns>The backup if it cannot start, or null.</returns>
@@ -105,13 +111,10 @@ internal static class BackupSchedules
             return null;
         }
         VolumeOperation? refused = null;
-
-        // This manager may lack the time zone.
-        stored.Schedule.NextAt = (now + Grace).ToTimestamp();
+        string? error = Advance(stored, now);
         try
         {
-            stored.Schedule.NextAt = NextAfter(stored.Schedule, now).ToTimestamp();
-            StoredOperations.Add(tx, BackupRequests.Backup(tx, stored.Backup, now));
+            StoredOperations.Add(tx, error is null ? BackupRequests.Backup(tx, stored.Backup, now) : throw Refusal.Invalid(error));
         }
         catch (RpcException e)
         {
@@ -137,14 +140,11 @@ internal static class BackupSchedules
             return;
         }
         schedule.Error = ended.Operation.Error;
-        try
+
+        // Times that passed during the backup are skipped, or a slow backup would keep its tasks stopped most of the time.
+        if (schedule.NextAt.ToDateTimeOffset() <= now)
         {
-            // Times that passed during the backup are skipped, or a slow backup would keep its tasks stopped most of the time.
-            schedule.NextAt = schedule.NextAt.ToDateTimeOffset() > now ? schedule.NextAt : NextAfter(schedule, now).ToTimestamp();
-        }
-        catch (RpcException e)
-        {
-            schedule.Error = e.Status.Detail;
+            schedule.Error = Advance(stored, now) ?? schedule.Error;
         }
         if (ended.IsCommitted)
         {
@@ -160,29 +160,29 @@ internal static class BackupSchedules
     public static void Put(WriteTransaction tx, StoredBackupSchedule stored) =>
         Kind.Put(tx, StoredVolumes.KeyOf(stored.Schedule.Volume), stored);
 
-    // Null if this manager lacks the time zone, which the next trigger reports.
-    private static DateTimeOffset? TryNextAfter(BackupSchedule schedule, DateTimeOffset now)
+    // Earlier releases store only the next time. The moment before it leads to the same one.
+    private static DateTimeOffset HandledUntil(StoredBackupSchedule stored) =>
+        stored.HandledUntil?.ToDateTimeOffset() ?? stored.Schedule.NextAt.ToDateTimeOffset().AddTicks(-1);
+
+    // Marks all times up to now as handled. Returns why the next one is unknown, or null.
+    private static string? Advance(StoredBackupSchedule stored, DateTimeOffset now)
     {
-        try
+        BackupSchedule schedule = stored.Schedule;
+        var times = Timetable.Of(schedule.Schedule, schedule.TimeZone, handledUntil: now, now);
+
+        // Another leader may have the time zone.
+        (stored.HandledUntil, schedule.NextAt) = (times.HandledUntil, times.NextAt ?? (now + Grace).ToTimestamp());
+        if (times.Error.Length > 0)
         {
-            return CronSchedule.Parse(schedule.Schedule, schedule.TimeZone).NextAfter(now);
+            return times.Error;
         }
-        catch (FormatException)
-        {
-            return null;
-        }
+        return times.NextAt is null ? $"the schedule {schedule.Schedule} never fires again" : null;
     }
 
-    private static DateTimeOffset NextAfter(BackupSchedule schedule, DateTimeOffset now)
+    private static string? Restart(StoredBackupSchedule stored, DateTimeOffset now)
     {
-        try
-        {
-            return CronSchedule.Parse(schedule.Schedule, schedule.TimeZone).NextAfter(now)
-                ?? throw Refusal.Invalid($"the schedule {schedule.Schedule} never fires again");
-        }
-        catch (FormatException e)
-        {
-            throw Refusal.Invalid(e.Message);
-        }
+        string? error = Advance(stored, now);
+        stored.Schedule.OverdueAt = stored.Schedule.NextAt + Grace.ToDuration();
+        return error;
     }
 }

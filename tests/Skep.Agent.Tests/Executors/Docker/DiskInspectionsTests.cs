@@ -12,13 +12,13 @@ public sealed class DiskInspectionsTests
         var time = new FakeTimeProvider();
         var inspections = new DiskInspections(time);
         var mount = new TaskCompletionSource<DiskVolume>();
-        Task<DiskVolume> first = inspections.RunAsync("nfs", () => mount.Task.Result, CancellationToken.None);
+        Task<DiskVolume?> first = inspections.RunAsync("nfs", () => mount.Task.Result, CancellationToken.None);
 
         time.Advance(DiskInspections.Timeout);
 
-        Assert.Equal("its file system does not respond", (await first).Error);
-        Assert.Equal(await first, await inspections.RunAsync("nfs", static () => new(), CancellationToken.None));
-        Assert.Empty((await inspections.RunAsync("local", static () => new(), CancellationToken.None)).Error);
+        Assert.Null(await first);
+        Assert.Null(await inspections.RunAsync("nfs", static () => new DiskVolume(), CancellationToken.None));
+        Assert.NotNull(await inspections.RunAsync("local", static () => new DiskVolume(), CancellationToken.None));
         mount.SetResult(new());
     }
 }

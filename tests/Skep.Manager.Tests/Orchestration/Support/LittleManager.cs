@@ -60,6 +60,9 @@ internal sealed partial class LittleManager
     /// <summary>Whether a task's agent lets it enter READY or RUNNING now.</summary>
     public Func<SwarmTask, TaskState, bool> MayEnter { get; set; } = static (_, _) => true;
 
+    /// <summary>False if a test brings its own.</summary>
+    public bool HasAgents { get; set; } = true;
+
     /// <summary>From ASSIGNED to READY.</summary>
     public TimeSpan PreparesFor { get; set; } = TimeSpan.FromSeconds(0.3);
 
@@ -123,7 +126,10 @@ internal sealed partial class LittleManager
         {
             Time.Advance(Tick);
             Place();
-            Report();
+            if (HasAgents)
+            {
+                Report();
+            }
             Settle();
         }
     }

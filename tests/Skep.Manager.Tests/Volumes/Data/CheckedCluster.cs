@@ -56,27 +56,25 @@ public abstract class CheckedCluster : OperationCluster
         return new(Shop.Service(name, image).With(spec => spec.Task.Container.Mounts.Add(mount))) { KeepsReplicas = true };
     }
 
-    protected override DiskVolume Inspect(string node, string volume) => new()
-    {
-        Name = volume,
-        Exists = Disks.Data.ContainsKey((node, volume)),
-        HasData = Disks.Data.GetValueOrDefault((node, volume)) > 0,
-        Identity = Disks.Identities.GetValueOrDefault((node, volume)),
-        ForeignWriter = ForeignWriters.GetValueOrDefault((node, volume), ""),
-    };
+    protected override DiskVolume Inspect(string node, string volume) =>
+        new(Disks.Inspect(node, volume)) { ForeignWriter = ForeignWriters.GetValueOrDefault((node, volume), "") };
 
-    protected DeployStackResponse StartDeployment(StackService service, bool prune = false)
+    protected DeployStackResponse StartDeployment(StackService service, bool prune = false) => StartDeployment([service], prune);
+
+    protected DeployStackResponse StartDeployment(StackService[] services, bool prune = false)
     {
         _fleet.Set(Cluster.Store.Read(SchedulerCore.From).Fleet);
-        return _stacks.Deploy(new() { Stack = Shop.Of(service), Prune = prune }, StackCluster.Call).GetAwaiter().GetResult();
+        return _stacks.Deploy(new() { Stack = Shop.Of(services), Prune = prune }, StackCluster.Call).GetAwaiter().GetResult();
     }
 
     protected Deployment Deployment =>
         _stacks.Get(new() { Name = Shop.Name }, StackCluster.Call).GetAwaiter().GetResult().Deployment;
 
-    protected Deployment Deploy(StackService service, bool prune = false)
+    protected Deployment Deploy(StackService service, bool prune = false) => Deploy([service], prune);
+
+    protected Deployment Deploy(StackService[] services, bool prune = false)
     {
-        Assert.Empty(StartDeployment(service, prune).Plan.AllErrors());
+        Assert.Empty(StartDeployment(services, prune).Plan.AllErrors());
         RunUntil(() => Deployment.State != Deployment.Types.State.Running);
         return Deployment;
     }
@@ -89,14 +87,7 @@ public abstract class CheckedCluster : OperationCluster
     protected Action RebootWithoutDisk(string node)
     {
         EndTasks(task => task.NodeId == node);
-        (long content, VolumeIdentity? identity) =
-            (Disks.Data[(node, Data)], Disks.Identities.GetValueOrDefault((node, Data)));
-        Erase(node);
-        return () =>
-        {
-            Disks.Data[(node, Data)] = content;
-            Disks.Identities[(node, Data)] = identity!;
-        };
+        return Disks.Unmount((node, Data));
     }
 
     protected void Erase(string node)
@@ -131,11 +122,16 @@ public abstract class CheckedCluster : OperationCluster
     protected void RestoreCluster(Snapshot backup)
     {
         HashSet<string> running = [.. Writers.Select(static task => task.Id)];
+        RestoreStore(backup);
+        EndTasks(task => !running.Contains(task.Id));
+    }
+
+    protected void RestoreStore(Snapshot backup)
+    {
         Snapshot restored = backup.Clone();
         RestoredVolumes.Reset(restored.Store, isClone: false);
         Cluster.Store.Restore(Cluster.Store.Version + 1, restored);
         ChangeLeader();
-        EndTasks(task => !running.Contains(task.Id));
     }
 
     /// <summary>Lets a node report all its volumes.</summary>

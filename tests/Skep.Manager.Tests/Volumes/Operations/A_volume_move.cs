@@ -21,9 +21,36 @@ public sealed class A_volume_move : OperationCluster
 
         AssertWritesOn("n2");
         Assert.Equal(["n2 db", "n1 released"], await CopiesAsync());
-        Assert.EndsWith("swarmctl volume rm data --node n1", Refused(() => Move("n1")), StringComparison.Ordinal);
         await RemoveVolumeAsync(node: "n1");
         Assert.Equal("n2", Redeploy());
+    }
+
+    [Fact]
+    public async Task Back_to_its_old_node_sets_the_old_copy_aside()
+    {
+        StartDatabase();
+        Assert.Equal("", Finish(Move()));
+        long old = Disks.Data[("n1", "data")];
+        AssertWritesOn("n2");
+
+        VolumeOperation back = Move("n1");
+
+        Assert.Equal("", Finish(back));
+        AssertWritesOn("n1");
+        string aside = $"data-replaced-{back.Id[^8..]}";
+        Assert.Equal(old, Disks.Data[("n1", aside)]);
+        Assert.Equal(["n1 released"], await CopiesAsync(aside));
+        Assert.EndsWith($"swarmctl volume rm {aside}", Assert.Single(Ended(back)!.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Onto_an_old_copy_is_refused_by_a_node_of_the_previous_release()
+    {
+        StartDatabase();
+        Assert.Equal("", Finish(Move()));
+        Cluster.Change("n1", static node => node.Description.Engine.Labels[Api.SkepMark.EngineLabel] = "0.3.0");
+
+        Assert.EndsWith("swarmctl volume rm data --node n1", Refused(() => Move("n1")), StringComparison.Ordinal);
     }
 
     [Fact]

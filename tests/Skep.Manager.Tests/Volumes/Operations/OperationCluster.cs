@@ -138,7 +138,7 @@ public abstract class OperationCluster : VolumeCluster
         }
     }
 
-    private void Write()
+    protected virtual void Write()
     {
         foreach (SwarmTask task in Cluster.Store.Read(static view => view.List<SwarmTask>()
             .Where(t => t.Observed() == TaskState.Running && !TaskFacts.IsUnreachable(view.Get<Node>(t.NodeId))).ToList()))

@@ -22,6 +22,40 @@ internal sealed class SimulatedDisks(TimeProvider time)
     /// <summary>Runs before each step, to fail or delay it.</summary>
     public Func<StepAction, CancellationToken, Task> BeforeStep { get; set; } = static (_, _) => Task.CompletedTask;
 
+    public Func<string, bool> IsReachable { get; set; } = static _ => true;
+
+    /// <summary>For each container that runs with a volume, whether it can write.</summary>
+    public Func<(string Node, string Volume), IEnumerable<bool>> UsersOf { get; set; } = static _ => [];
+
+    /// <summary>Whether all copies of a volume get the identity that was written first.</summary>
+    public bool KeepsFirstIdentity { get; set; }
+
+    public DiskVolume Inspect(string node, string volume) => new()
+    {
+        Name = volume,
+        Exists = Data.ContainsKey((node, volume)),
+        HasData = Data.GetValueOrDefault((node, volume)) > 0,
+        Identity = Identities.GetValueOrDefault((node, volume)),
+    };
+
+    public void Mark((string Node, string Volume) key, VolumeIdentity identity) => Identities[key] =
+        (KeepsFirstIdentity ? Identities.FirstOrDefault(known => known.Key.Volume == key.Volume).Value : null) ?? identity;
+
+    /// <returns>What brings the volume back.</returns>
+    public Action Unmount((string Node, string Volume) key)
+    {
+        Data.Remove(key, out long content);
+        Identities.Remove(key, out VolumeIdentity? identity);
+        return () =>
+        {
+            Data[key] = content;
+            if (identity is not null)
+            {
+                Identities[key] = identity;
+            }
+        };
+    }
+
     public IVolumeSession Open(string node, VolumeSessionRequest request) =>
         _latest[(node, request.Volume)] = new(this, (node, request.Volume), request, time);
 
@@ -41,6 +75,10 @@ internal sealed class SimulatedDisks(TimeProvider time)
             long read = Content;
             await disks.BeforeStep(step.Action, ct);
             await (input?.Invoke(ReceiveAsync, ct) ?? Task.Delay(TimeSpan.FromMilliseconds(200), time, ct));
+            if (!disks.IsReachable(key.Node))
+            {
+                throw new NodeLostException($"node {key.Node} did not respond");
+            }
             if (disks._latest[key] != this)
             {
                 throw new IOException("another session has begun");
@@ -69,8 +107,15 @@ internal sealed class SimulatedDisks(TimeProvider time)
             {
                 case StepAction.Measure or StepAction.BackUp when !HasExpectedData:
                     throw new IOException("it does not have the data that it had");
+                case StepAction.CheckUnused or StepAction.Activate when disks.UsersOf(key).Any(writes => writes || !step.AllowsReaders):
+                    throw new IOException("a container is running with it");
                 case StepAction.Mark:
-                    disks.Identities[key] = step.Identity;
+                    disks.Mark(key, step.Identity);
+                    break;
+                case StepAction.Claim when step.ReplacedVolume.Length > 0 && Content > 0:
+                    (disks.Data[(key.Node, step.ReplacedVolume)], disks.Data[key]) = (Content, 0);
+                    disks.Identities.Remove(key);
+                    disks._claims[key] = Operation;
                     break;
                 case StepAction.Claim:
                     (disks._claims[key], disks.Data[key]) = Content == 0 ? (Operation, 0) : throw new IOException("it already has data");

@@ -1,0 +1,55 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.Dispatch;
+
+/// <summary>The machines that were refused because they have another node's identity. Pure.</summary>
+internal static class ClonedNodes
+{
+    public const string Advice =
+        "The refused swarmd has stopped. If that machine is a copy, delete its state directory and its volumes, and join it again";
+
+    private const int MaxShown = 20;
+
+    // A clone stops at its first refusal, so nothing tells the managers that it is gone.
+    private static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
+
+    private static StoredKind<StoredClone> Kind { get; } = new("skep.cloned-node.v1", StoredClone.Parser);
+
+    /// <summary>Whether a node registers from another boot of a machine than before. Earlier releases do not say.</summary>
+    public static bool IsOtherBoot(Node? node, NodeDescription? offered) =>
+        BootOf(node?.Description) is { } known && BootOf(offered) is { } boot && boot != known;
+
+    public static StoredClone Describe(Node node, NodeDescription clone, string? address, DateTimeOffset now) => new()
+    {
+        NodeId = node.Id,
+        NodeName = NodeNames.Of(node),
+        Address = node.Status?.Addr ?? "",
+        CloneName = UserText.Short(clone.Hostname),
+        CloneAddress = address ?? "",
+        RefusedAt = now.ToTimestamp(),
+    };
+
+    public static void Put(WriteTransaction tx, StoredClone clone)
+    {
+        Kind.RemoveWhere(tx, max: 1, old => !IsRecent(old, clone.RefusedAt.ToDateTimeOffset()));
+        Kind.Put(tx, clone.NodeId, clone);
+    }
+
+    public static List<StoredClone> Recent(IStoreLists view, DateTimeOffset now) =>
+        [.. Kind.All(view).Select(static stored => stored.Value).Where(clone => IsRecent(clone, now)).OrderBy(static c => c.RefusedAt)];
+
+    public static List<string> ProblemsOf(IStoreLists view, DateTimeOffset now) =>
+        [.. Recent(view, now).TakeLast(MaxShown).Select(static clone => $"{SummaryOf(clone)}. {Advice}")];
+
+    public static string SummaryOf(StoredClone clone) =>
+        $"machine {clone.CloneName} at {clone.CloneAddress} has the identity of node {clone.NodeName}, which is running at "
+        + $"{clone.Address}, and was refused as a clone";
+
+    private static bool IsRecent(StoredClone clone, DateTimeOffset now) => (now - clone.RefusedAt.ToDateTimeOffset()).Duration() < ShownFor;
+
+    private static string? BootOf(NodeDescription? description) => description?.Engine?.Labels.GetValueOrDefault(SkepMark.BootLabel);
+}

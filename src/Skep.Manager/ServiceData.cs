@@ -1,0 +1,65 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Manager.Orchestration.Revisions;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager;
+
+/// <summary>What nodes have found out about the data that a service keeps outside of named volumes.</summary>
+internal static class ServiceData
+{
+    /// <summary>By the service's ID.</summary>
+    public static StoredKind<StoredServiceData> Stored { get; } = new("skep.service-data.v1", StoredServiceData.Parser);
+
+    public static StoredServiceData Of(IStoreView view, Service service) => Stored.Find(view, service.Id) ?? new();
+
+    /// <summary>Whether a service always has one task, and has not been declared a cache.</summary>
+    public static bool HasOneWriter(Service service) => service.Spec.Replicated is { Replicas: <= 1 }
+        && SkepLabels.Of(service) is { HasPerNodeVolumes: false, Canaries: null, Autoscaling: null };
+
+    /// <summary>
+    /// Whether a service is pinned to the data that a node finds. One from an earlier release keeps its failover, unless it
+    /// asks with the label. A leader of such a release would ignore the label.
+    /// </summary>
+    public static bool MayPin(IStoreView view, Service service, ServiceLabel label)
+    {
+        bool isWanted = SkepLabels.Of(service)[label] is not null
+            || Feature.FoundData.IsIn(ServiceRevisions.Stored.Find(view, service.Id)?.CreatedByVersion);
+        return isWanted && HasOneWriter(service) && view.List<Node>().FindManagerWithout(Feature.FoundData) is null;
+    }
+
+    /// <summary>Sets one of the <see cref="DataLabels"/>. This is no update: the spec's version stays, and no task is replaced.</summary>
+    public static void SetLabel(WriteTransaction tx, Service service, ServiceLabel label, string value)
+    {
+        Service changed = service.Clone();
+        changed.Spec.Annotations.Labels[label.Name] = value;
+        changed.PreviousSpec?.Annotations.Labels[label.Name] = value;
+        tx.Update(changed);
+    }
+
+    /// <summary>The paths of the image whose data is deleted with each task.</summary>
+    public static List<string> UnkeptPaths(IStoreView view, Service service)
+    {
+        StoredServiceData found = Of(view, service);
+        if (SkepLabels.Of(service).HasPerNodeVolumes || service.Spec.Task?.Container is not { } container
+            || !ImageReference.ShareRepository(found.Image, container.Image))
+        {
+            return [];
+        }
+        TaskSpec next = ImageVolumes.AddTo(service.Spec.Task, service.Spec, slot: 0);
+        return [.. found.UnkeptPaths.Where(path => !ImageVolumes.MountsPath(next, path))];
+    }
+
+    public static void Change(WriteTransaction tx, Service service, Action<StoredServiceData> change)
+    {
+        StoredServiceData before = Of(tx, service), after = before.Clone();
+        change(after);
+        if (!after.Equals(before))
+        {
+            Stored.Put(tx, service.Id, after);
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
+using Skep.Manager.Orchestration;
+using Skep.Scheduling;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.Specs.Notations;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.Volumes;
+
+/// <summary>Pins a service to the volumes of its image that a task has written, or records that they are not kept.</summary>
+internal static class ImageVolumeAdoption
+{
+    public static void Write(WriteTransaction tx, Node node, VolumeReport report, Timestamp now)
+    {
+        if (tx.Get<SwarmTask>(report.TaskId) is not { Spec.Container: not null } task || task.NodeId != node.Id
+            || tx.Get<Service>(task.ServiceId) is not { } service)
+        {
+            return;
+        }
+        List<ImageVolume> written = [.. report.ImageVolumes.Where(volume => !ImageVolumes.MountsPath(task.Spec, volume.Path))];
+        if (written.Count == 0 || SkepLabels.Of(service).HasPerNodeVolumes)
+        {
+            return;
+        }
+        if (MayKeep(tx, service, task))
+        {
+            Keep(tx, service, task, node, written, now);
+            return;
+        }
+        ServiceData.Change(tx, service, found =>
+        {
+            if (!ImageReference.ShareRepository(found.Image, task.Spec.Container.Image))
+            {
+                found.Image = task.Spec.Container.Image;
+                found.UnkeptPaths.Clear();
+            }
+            IEnumerable<string> added = written.Select(static volume => volume.Path).Except(found.UnkeptPaths);
+            found.UnkeptPaths.Add([.. added.Take(ImageVolumes.MaxPerService - found.UnkeptPaths.Count)]);
+        });
+    }
+
+    /// <summary>With this order, the old and the new task would write to a kept volume together.</summary>
+    public static bool StartsFirst(ServiceSpec spec) => spec.Update?.Order == UpdateConfig.Types.UpdateOrder.StartFirst
+        || spec.Rollback?.Order == UpdateConfig.Types.UpdateOrder.StartFirst;
+
+    private static bool MayKeep(IStoreView view, Service service, SwarmTask task)
+    {
+        bool isSurplusReplica = view.TasksByService(service.Id).Any(other => other.IsWanted() && other.Slot != task.Slot)
+            || (task.DesiredState == TaskState.Remove && service.PreviousSpec is { } before && !NamedVolumes.HasOneTask(before));
+        return !isSurplusReplica && !StartsFirst(service.Spec) && ServiceData.MayPin(view, service, SkepLabels.ImageVolumes);
+    }
+
+    // The orchestrator replaces the service's other tasks, which lack the mounts.
+    private static void Keep(WriteTransaction tx, Service service, SwarmTask task, Node node, List<ImageVolume> written, Timestamp now)
+    {
+        List<KeptVolume> kept = [.. SkepLabels.Of(service).KeptVolumes];
+        int known = kept.Count;
+        foreach (ImageVolume volume in written.Where(volume => StoredVolumes.Find(tx, volume.Name) is null))
+        {
+            // Another task was first if this one's node was down. The record keeps this data too, for a person to look at.
+            bool isFirst = !kept.Exists(other => other.Path == volume.Path) && kept.Count < ImageVolumes.MaxPerService;
+            StoredVolumes.Put(tx, new StoredVolume { Name = volume.Name }.Tie(service.Spec.Annotations.Name, node, now));
+            if (isFirst)
+            {
+                kept.Add(new(task.Slot, volume.Name, volume.Path));
+            }
+        }
+        if (kept.Count == known)
+        {
+            return;
+        }
+        ServiceData.SetLabel(tx, service, SkepLabels.ImageVolumes, CsvLine.Join(kept.Select(static k => k.ToString())));
+
+        // Its container has exactly these volumes, so the task keeps running.
+        SwarmTask changed = task.SharingCopy();
+        changed.Spec = task.Spec.Clone();
+        changed.Spec.Container.Mounts.Add(kept.Skip(known).Select(ImageVolumes.MountOf));
+        tx.Update(changed);
+    }
+}

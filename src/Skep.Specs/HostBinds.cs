@@ -1,0 +1,44 @@
+using Docker.Swarmkit.V1;
+using Skep.Specs.Labels;
+
+namespace Skep.Specs;
+
+/// <summary>The bind mounts in which a task may keep data. Only its node knows whether one is a local directory. Pure.</summary>
+public static class HostBinds
+{
+    /// <summary>How many of a task's binds are checked.</summary>
+    public const int MaxPerTask = 32;
+
+    private static readonly string[] SystemDirectories =
+    [
+        "/boot/", "/dev/", "/etc/", "/lib/", "/proc/", "/run/", "/sys/", "/tmp/",
+        "/var/lib/docker/", "/var/lock/", "/var/log/", "/var/run/", "/var/tmp/",
+    ];
+
+    /// <summary>Whether a mount is a writable bind of a fixed path that does not belong to the operating system.</summary>
+    public static bool MayHaveData(Mount mount) =>
+        mount is { Type: Mount.Types.Type.Bind, Readonly: false, Source: ['/', _, ..] source }
+        && !source.Contains("{{", StringComparison.Ordinal)
+        && !SystemDirectories.Any(system => $"{source}/".StartsWith(system, StringComparison.Ordinal));
+
+    /// <summary>The paths on the node, with their paths in the task.</summary>
+    public static IEnumerable<(string Path, string Target)> WrittenBy(TaskSpec? spec) =>
+        (spec?.Container?.Mounts ?? []).Where(MayHaveData).Take(MaxPerTask).Select(static m => (m.Source.TrimEnd('/'), m.Target));
+
+    public static List<string> PathsOf(TaskSpec? spec) => [.. WrittenBy(spec).Select(static bind => bind.Path).Distinct()];
+
+    /// <summary>The ID of the node that has a service's directories; null if its tasks may start on any.</summary>
+    public static string? NodeOf(ServiceSpec? spec)
+    {
+        var labels = SkepLabels.Requested(spec);
+        return labels[SkepLabels.BindNode] is { } node and not SkepLabels.AnyNode && !labels.HasPerNodeVolumes
+            && !spec!.IsGlobal() && WrittenBy(spec!.Task).Any()
+            ? node
+            : null;
+    }
+
+    /// <summary>Whether the spec asks for a path to be created if it is missing at the first start.</summary>
+    public static bool MayCreate(ServiceSpec spec, string path) =>
+        SkepLabels.Requested(spec).CreatedPaths.Contains(path)
+        || spec.Task.Container.Mounts.Any(mount => mount.BindOptions?.Createmountpoint == true && mount.Source.TrimEnd('/') == path);
+}

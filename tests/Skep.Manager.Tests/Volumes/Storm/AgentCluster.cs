@@ -1,0 +1,127 @@
+using Docker.Swarmkit.V1;
+using Skep.Manager.Volumes;
+using Skep.V1;
+
+namespace Skep.Manager.Tests.Volumes;
+
+/// <summary>The tests that need the thread pool for themselves.</summary>
+[CollectionDefinition(DisableParallelization = true)]
+public sealed class WithRealAgents;
+
+/// <summary>
+/// Real agents in place of the modelled ones. In each tick, each running container checks on the disks that it finds every
+/// write that was acknowledged at its path, and that it is the only writer. Then it adds one.
+/// </summary>
+public abstract class AgentCluster : CheckedCluster
+{
+    private readonly TestThread _thread = new();
+
+    private protected Dictionary<string, StormAgent> Agents { get; } = [];
+
+    /// <summary>The number of acknowledged writes, by the path in the containers.</summary>
+    protected Dictionary<string, long> Acknowledged { get; } = [];
+
+    /// <summary>Whether the image <c>cache</c> writes only when it stops, as Redis can.</summary>
+    protected bool SavesAtStop { get; set; }
+
+    private protected IEnumerable<SimulatedContainer> Containers => Agents.Values.SelectMany(static agent => agent.Engine.Running);
+
+    /// <summary>Starts the agents, runs a test, and stops them.</summary>
+    protected Task RunAsync(Action test, PlantedFault planted = PlantedFault.None) => TestThread.StartAsync(() =>
+    {
+        (AgentsCheck, Cluster.HasAgents, OnTick) = (false, false, null);
+        Disks.KeepsFirstIdentity = planted == PlantedFault.MoveLeavesNoTrace;
+        Disks.IsReachable = node => Agents[node].IsConnected;
+        Disks.UsersOf = key =>
+            from container in Agents[key.Node].Engine.Running
+            from mount in container.Mounts
+            where mount.Volume == key.Volume
+            select mount.IsWritable;
+        foreach (string node in Nodes)
+        {
+            Agents[node] = new(new(node, Disks, _thread, Cluster.Time, planted), Cluster.Store, Volumes);
+            Agents[node].Connect();
+        }
+        try
+        {
+            test();
+        }
+        finally
+        {
+            Task stopped = Task.WhenAll(Agents.Values.Select(static agent => agent.DisposeAsync().AsTask()));
+            while (!stopped.IsCompleted)
+            {
+                _thread.Serve();
+            }
+            stopped.GetAwaiter().GetResult();
+        }
+    });
+
+    /// <summary>Has all nodes report their volumes.</summary>
+    protected void ReportAll()
+    {
+        Agents.Values.ToList().ForEach(static agent => agent.Engine.NoteChange());
+        Run(1.5);
+    }
+
+    /// <summary>Waits until a container adds to the writes at a path.</summary>
+    protected void RunUntilWritten(string path)
+    {
+        long before = Acknowledged.GetValueOrDefault(path);
+        RunUntil(() => Acknowledged.GetValueOrDefault(path) > before);
+    }
+
+    protected string IdOf(string service) => Cluster.Store.Read(view => view.ByName<Service>($"shop_{service}"))!.Id;
+
+    protected string AdviceFor(string service) =>
+        string.Join('\n', Why($"shop_{service}").Reasons.Select(static reason => $"{reason.Summary}. {reason.Mend}"));
+
+    private protected override BindSearch FindDirectories(List<Node> nodes, IEnumerable<string> paths)
+    {
+        List<Node> asked = nodes.FindAll(node => Agents[node.Id].IsConnected);
+        return new(asked.FindAll(node => paths.Any(path => Agents[node.Id].Engine.InspectPath(path).HasData)), asked.Count == nodes.Count);
+    }
+
+    protected override void Write()
+    {
+        foreach (StormAgent agent in Agents.Values)
+        {
+            agent.Assign();
+        }
+        _thread.Serve();
+        foreach (SimulatedEngine engine in Agents.Values.Select(static agent => agent.Engine))
+        {
+            HashSet<string> written = [];
+            foreach (SimulatedContainer container in engine.Running.ToList())
+            {
+                Advance(engine.Node, container, written);
+            }
+        }
+        _thread.Serve();
+    }
+
+    private void Advance(string node, SimulatedContainer container, HashSet<string> written)
+    {
+        bool exits = container.ExitsAt <= Cluster.Now;
+        foreach ((string path, string volume, bool isWritable) in container.Mounts)
+        {
+            (long found, long expected) = (Disks.Data.GetValueOrDefault((node, volume)), Acknowledged.GetValueOrDefault(path));
+            if (isWritable && !written.Add(volume))
+            {
+                Assert.Fail($"{volume} has a second writer: {container}\n{Cluster.Describe()}");
+            }
+            if (found != expected)
+            {
+                Assert.Fail($"{path} has {found} of {expected} writes in {container}\n{Cluster.Describe()}");
+            }
+            if (isWritable && (exits || !SavesAtStop || path != SimulatedContainer.ImagePath))
+            {
+                Disks.Data[(node, volume)] = Acknowledged[path] = found + 1;
+            }
+        }
+        if (exits)
+        {
+            container.Exit(code: 0);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using Docker.Swarmkit.V1;
+using Skep.Agent.Executors;
+using Skep.Storage;
+using Skep.V1;
+
+namespace Skep.Manager.Tests.Volumes;
+
+/// <summary>One machine's containers, and its view of the simulated disks. A host directory is a volume named by its path.</summary>
+internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThread thread, TimeProvider time, PlantedFault planted)
+    : IExecutor, IVolumeDirectories
+{
+    private volatile Action? _onChange;
+
+    public string Node => node;
+
+    public SimulatedDisks Disks => disks;
+
+    public TestThread Thread => thread;
+
+    public TimeProvider Time => time;
+
+    public PlantedFault Planted => planted;
+
+    /// <summary>By the task's ID.</summary>
+    public Dictionary<string, SimulatedContainer> Containers { get; } = [];
+
+    public IEnumerable<SimulatedContainer> Running => Containers.Values.Where(static container => container.IsRunning);
+
+    public IVolumeDirectories Volumes => this;
+
+    public void NoteChange() => _onChange?.Invoke();
+
+    /// <summary>What a restart of the engine or of its machine does.</summary>
+    public void KillAll() => Running.ToList().ForEach(static container => container.Exit(code: 137));
+
+    public BindSource InspectPath(string path) => disks.Data.TryGetValue((node, path), out long writes)
+        ? new() { Path = path, Kind = BindSource.Types.Kind.Directory, HasData = writes > 0, Inode = 1 }
+        : new() { Path = path, Kind = BindSource.Types.Kind.Missing };
+
+    public bool Handles(SwarmTask task) => true;
+
+    public IController CreateController(SwarmTask task, ITaskDependencies dependencies) => new SimulatedContainer(this, task);
+
+    public Task<DiskVolume> InspectAsync(string name, CancellationToken ct) => thread.RunAsync(() => disks.Inspect(node, name));
+
+    public Task<VolumeReport> ListAsync(CancellationToken ct) => thread.RunAsync(() => new VolumeReport
+    {
+        Volumes = { disks.Data.Keys.Where(IsReported).Select(key => disks.Inspect(node, key.Volume)) },
+    });
+
+    public Task<List<BindSource>> InspectPathsAsync(IEnumerable<string> paths, CancellationToken ct) =>
+        thread.RunAsync(() => paths.Select(InspectPath).ToList());
+
+    // The agent's next request is served after this one.
+    public void CreatePath(string path) => _ = thread.RunAsync(() => disks.Data.TryAdd((node, path), 0));
+
+    public Task WatchAsync(Action onChange, CancellationToken ct)
+    {
+        _onChange = onChange;
+        return Task.Delay(Timeout.Infinite, ct);
+    }
+
+    public Task MarkAsync(string name, VolumeIdentity identity, CancellationToken ct) => thread.RunAsync(() =>
+    {
+        if (!disks.Data.ContainsKey((node, name)))
+        {
+            throw new IOException($"the engine has no volume {name}");
+        }
+        disks.Mark((node, name), identity);
+    });
+
+    public Task ConfigureAsync(Node node, CancellationToken ct) => Task.CompletedTask;
+
+    public Task RemoveOrphansAsync(IReadOnlySet<string> knownTaskIds, CancellationToken ct) => Task.CompletedTask;
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    // The sessions of operations are served by the simulated disks, and nothing describes the node.
+    public Task<NodeDescription> DescribeAsync(CancellationToken ct) => throw new NotSupportedException();
+
+    public Task<VolumeDirectory?> FindAsync(string name, CancellationToken ct) => throw new NotSupportedException();
+
+    public Task<VolumeDirectory> CreateAsync(string name, CancellationToken ct) => throw new NotSupportedException();
+
+    public Task CheckUnusedAsync(string name, CancellationToken ct) => throw new NotSupportedException();
+
+    public Task CheckUnwrittenAsync(string name, CancellationToken ct) => throw new NotSupportedException();
+
+    public Task RemoveAsync(string name, CancellationToken ct) => throw new NotSupportedException();
+
+    private bool IsReported((string Node, string Volume) key) =>
+        key.Node == node && key.Volume is [not '/', ..] && (planted != PlantedFault.NothingReported || disks.Identities.ContainsKey(key))
+        && (!Specs.NamedVolumes.IsAnonymous(key.Volume) || disks.Identities.ContainsKey(key));
+}

@@ -1,13 +1,12 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
-using Skep.Specs.Labels;
 
 namespace Skep.Agent.Tasks;
 
 /// <summary>
-/// Keeps a task from starting on a named volume while the task that it replaces is stopping. The managers cannot always order the two: the
-/// earlier task's service may have been removed, or the node may have been disconnected when that task was told to stop. Pure.
+/// Keeps a task from starting on a volume or a bind while the task that it replaces is stopping. The managers cannot always order the
+/// two: the earlier task's service may have been removed, or the node may have been disconnected when that task was told to stop. Pure.
 /// </summary>
 internal static class VolumeWriters
 {
@@ -30,7 +29,7 @@ internal static class VolumeWriters
     }
 
     private static IEnumerable<(string Volume, string Target)> WrittenBy(SwarmTask task) =>
-        NamedVolumes.WrittenBy(task).Concat(SkepLabels.Of(task)[SkepLabels.BindNode] is null ? [] : HostBinds.WrittenBy(task.Spec));
+        NamedVolumes.WrittenBy(task).Concat(HostBinds.WrittenBy(task.Spec));
 
     // Replicas and services that share a volume on purpose do not wait for each other. A service may be created again under another name.
     private static bool Replaces(SwarmTask task, SwarmTask other, bool isSameTarget) =>

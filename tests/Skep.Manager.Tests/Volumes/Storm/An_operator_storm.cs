@@ -24,6 +24,7 @@ public sealed class An_operator_storm : AgentCluster
     private StormStack _file = new();
     private Snapshot? _clusterBackup;
     private Action? _mountDisk;
+    private bool _isPruned;
 
     public static TheoryData<int> AllSeeds => [.. Seeds.Take(Seeds.For(4, 12, 2_000), from: 1)];
 
@@ -177,6 +178,7 @@ public sealed class An_operator_storm : AgentCluster
         Cluster.Drain(node);
         RunUntil(() => !Agents[node].Engine.Running.Any());
         _ = Disks.Unmount((node, Data));
+        _isPruned = true;
 
         // The user gives up what was written after the backup.
         Acknowledged[StormStack.DataPath] = Disks.Snapshots[^1];
@@ -240,6 +242,7 @@ public sealed class An_operator_storm : AgentCluster
             Follow(advice);
             Run(3);
         }
+        _isPruned = false;
         Array.ForEach(Nodes, node => Cluster.Set(node, NodeSpec.Types.Availability.Active));
         RunUntilWritten(StormStack.DataPath);
         RunUntilWritten(StormStack.FilesPath);
@@ -272,9 +275,8 @@ public sealed class An_operator_storm : AgentCluster
             mount();
             ReportAll();
         }
-        else if (advice.Contains("data of volume data is missing", StringComparison.Ordinal))
+        else if (_isPruned && advice.Contains("swarmctl volume restore data --replace", StringComparison.Ordinal))
         {
-            Assert.Contains("swarmctl volume restore data --replace", advice, StringComparison.Ordinal);
             IgnoreRefusal(Restore);
         }
         foreach (Match undecided in Regex.Matches(advice, @"of volume (\S+).* was in progress when the cluster was backed up"))

@@ -139,6 +139,11 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
                 await worker.RemoveAllAsync(ct);
             }
         }
+        catch (NodeClonedException)
+        {
+            await worker.StopAllAsync(ct);
+            throw;
+        }
     }
 
     /// <summary>Makes <see cref="RunAsync"/> accept no more tasks, remove all tasks of the node, and then end.</summary>

@@ -27,7 +27,8 @@ public static class ManagersQuorum
         // During a change of the members, both the old and the new members need a majority.
         List<ManagerMember> all = [.. Voters(status)];
         List<ManagerMember> staying = [.. all.Where(static m => m.Kind == ManagerMember.Types.Kind.Voter)];
-        status.HasQuorum = Spare(static m => m.Reachable) >= 0;
+        bool hasLeader = status.Members.Any(static m => m.Leader);
+        status.HasQuorum = Spare(m => m.Reachable && (hasLeader || !m.Recovering)) >= 0;
 
         // A manager that is behind cannot acknowledge the next write in place of one that fails.
         status.FailuresSurvived = (uint)Math.Max(0, Spare(static m => m is { Reachable: true, Lagging: false, Recovering: false }));
@@ -40,6 +41,13 @@ public static class ManagersQuorum
         {
             status.Why = "this manager has not joined the others yet";
             status.Mend = "make sure that the manager it joins is running; this one retries automatically";
+        }
+        else if (LacksVotes(status))
+        {
+            status.Why = $"{Join([.. all.Where(static m => m.Recovering).Select(Name)], "and")} has lost log entries and does not vote, "
+                + "and the others are too few to elect a leader";
+            string force = $"stop a manager that has not lost entries, and start it as {ForceFlag}";
+            status.Mend = status.Missing.Count > 0 ? $"restart {Wanted(status)}; if that is not possible, {force}" : force;
         }
         else if (!status.HasQuorum)
         {
@@ -54,6 +62,10 @@ public static class ManagersQuorum
         int Spare(Func<ManagerMember, bool> counts) =>
             Math.Min(all.Count(counts) - Majority(all.Count), staying.Count(counts) - Majority(staying.Count));
     }
+
+    /// <summary>Whether there is no quorum while a reachable manager does not vote.</summary>
+    public static bool LacksVotes(ManagersStatus status) =>
+        !status.HasQuorum && Voters(status).Any(static m => m is { Reachable: true, Recovering: true });
 
     /// <summary>How many of the voters form a majority.</summary>
     public static int Majority(int voters) => (voters / 2) + 1;
@@ -82,5 +94,6 @@ public static class ManagersQuorum
         return m.Address.Length > 0 ? $"{name} ({m.Address})" : name;
     }
 
-    private static string Join(List<string> words, string last) => $"{string.Join(", ", words[..^1])} {last} {words[^1]}";
+    private static string Join(List<string> words, string last) =>
+        words is [var only] ? only : $"{string.Join(", ", words[..^1])} {last} {words[^1]}";
 }

@@ -20,6 +20,10 @@ public static class ManagersSummary
 
     private static string Rest(ManagersStatus status, int voters, int missing)
     {
+        if (ManagersQuorum.LacksVotes(status))
+        {
+            return $"no quorum, because {status.Why}: {status.Mend}";
+        }
         if (!status.HasQuorum)
         {
             return missing == 0

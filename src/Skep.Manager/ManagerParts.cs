@@ -385,7 +385,7 @@ public sealed class ManagerParts : IAsyncDisposable
             .. ClusterFindings.OfClones(store.Read(view => ClonedNodes.Recent(view, cluster.Now))),
             .. ClusterFindings.OfStreams(Streams, cluster.Nodes),
             .. ClusterFindings.OfCertificates(HttpRoutes.TroubledCertificates()),
-            .. ClusterFindings.OfBackups(store.Read(BackupSchedules.All), cluster.Now),
+            .. ClusterFindings.OfBackups(store.Read(BackupSchedules.WithGaps), cluster.Now),
         ];
     }
 

@@ -16,10 +16,6 @@ internal static class ServiceData
 
     public static StoredServiceData Of(IStoreView view, Service service) => Stored.Find(view, service.Id) ?? new();
 
-    /// <summary>Whether a service always has one task, and has not been declared a cache.</summary>
-    public static bool HasOneWriter(Service service) => service.Spec.Replicated is { Replicas: <= 1 }
-        && SkepLabels.Of(service) is { HasPerNodeVolumes: false, Canaries: null, Autoscaling: null };
-
     /// <summary>
     /// Whether a service is pinned to the data that a node finds. One from an earlier release keeps its failover, unless it
     /// asks with the label. A leader of such a release would ignore the label.
@@ -28,7 +24,7 @@ internal static class ServiceData
     {
         bool isWanted = SkepLabels.Of(service)[label] is not null
             || Feature.FoundData.IsIn(ServiceRevisions.Stored.Find(view, service.Id)?.CreatedByVersion);
-        return isWanted && HasOneWriter(service) && view.List<Node>().FindManagerWithout(Feature.FoundData) is null;
+        return isWanted && HostBinds.HasOneWriter(service.Spec) && view.List<Node>().FindManagerWithout(Feature.FoundData) is null;
     }
 
     /// <summary>Sets one of the <see cref="DataLabels"/>. This is no update: the spec's version stays, and no task is replaced.</summary>

@@ -27,6 +27,10 @@ public static class HostBinds
 
     public static List<string> PathsOf(TaskSpec? spec) => [.. WrittenBy(spec).Select(static bind => bind.Path).Distinct()];
 
+    /// <summary>Whether a service always has one task, and has not been declared a cache.</summary>
+    public static bool HasOneWriter(ServiceSpec spec) => !spec.IsJob() && NamedVolumes.HasOneTask(spec)
+        && SkepLabels.Requested(spec) is { HasPerNodeVolumes: false, Canaries: null, Autoscaling: null };
+
     /// <summary>The ID of the node that has a service's directories; null if its tasks may start on any.</summary>
     public static string? NodeOf(ServiceSpec? spec)
     {

@@ -51,17 +51,22 @@ public static class ImageVolumes
         {
             return task;
         }
-        bool isOnlyTask = NamedVolumes.HasOneTask(service) && SkepLabels.Requested(service).Canaries is null;
-        List<Mount> missing =
-            [.. kept.Where(volume => (isOnlyTask || volume.Slot == slot) && !MountsPath(task, volume.Path)).Select(MountOf)];
-        if (missing.Count == 0 || task.Container is null)
+        TaskSpec declared = RemoveFrom(task);
+        bool isOnlyTask = GoWithAnySlot(service);
+        List<Mount> own =
+            [.. kept.Where(volume => (isOnlyTask || volume.Slot == slot) && !MountsPath(declared, volume.Path)).Select(MountOf)];
+        if (task.Container is null || own.ToHashSet().SetEquals(task.Container.Mounts.Where(IsOne)))
         {
             return task;
         }
-        TaskSpec extended = task.Clone();
-        extended.Container.Mounts.Add(missing);
+        TaskSpec extended = declared.Clone();
+        extended.Container.Mounts.Add(own);
         return extended;
     }
+
+    /// <summary>Whether a service has only one task, which gets the kept volumes whatever its slot.</summary>
+    public static bool GoWithAnySlot(ServiceSpec service) =>
+        NamedVolumes.HasOneTask(service) && SkepLabels.Requested(service).Canaries is null;
 
     /// <summary>A task's spec as its service has it.</summary>
     public static TaskSpec RemoveFrom(TaskSpec task)
@@ -76,8 +81,8 @@ public static class ImageVolumes
         return declared;
     }
 
-    /// <summary>Whether a task was created before its service kept one of its volumes.</summary>
-    public static bool AreMissingIn(SwarmTask task, ServiceSpec service) =>
+    /// <summary>Whether a task lacks a volume that its service has kept since, or has one that belongs to another slot by now.</summary>
+    public static bool DifferIn(SwarmTask task, ServiceSpec service) =>
         task.Spec is not null && !ReferenceEquals(AddTo(task.Spec, service, task.Slot), task.Spec);
 
     /// <summary>Whether one path in a container is below another.</summary>

@@ -6,7 +6,8 @@ namespace Skep.Api.Tests;
 /// <summary>What is said of managers that are up or not.</summary>
 public sealed class ManagersSummaryTests
 {
-    // One letter a member: u is up, d is down, l a learner, L a learner that is down, x leaves and is up.
+    // One letter a member: u is up, d is down, l a learner, L a learner that is down, x leaves and is up,
+    // s is slow, and r has lost entries.
     [Theory]
     [InlineData("u", "1 of 1 managers up: its failure stops writes; three managers tolerate one failure")]
     [InlineData("ul", "1 of 1 managers up: its failure stops writes; three managers tolerate one failure")]
@@ -14,6 +15,17 @@ public sealed class ManagersSummaryTests
     [InlineData("uuu", "3 of 3 managers up: can tolerate one failure")]
     [InlineData("uuuL", "3 of 3 managers up: can tolerate one failure")]
     [InlineData("uud", "2 of 3 managers up: one more failure stops writes")]
+    [InlineData("uus", "3 of 3 managers up: one failure stops writes")]
+    [InlineData("uur", "3 of 3 managers up: one failure stops writes")]
+    [InlineData(
+        "ur",
+        "2 of 2 managers up: no quorum, because node-2 (10.0.0.2:4242) has lost log entries and does not vote, and the others are too "
+        + "few to elect a leader: stop a manager that has not lost entries, and start it as swarmd --force-new-cluster")]
+    [InlineData(
+        "urd",
+        "2 of 3 managers up: no quorum, because node-2 (10.0.0.2:4242) has lost log entries and does not vote, and the others are too "
+        + "few to elect a leader: restart node-3 (10.0.0.3:4242); if that is not possible, stop a manager that has not lost entries, "
+        + "and start it as swarmd --force-new-cluster")]
     [InlineData("uuuu", "4 of 4 managers up: can tolerate one failure")]
     [InlineData("uuuud", "4 of 5 managers up: can tolerate one more failure")]
     [InlineData("uuuuu", "5 of 5 managers up: can tolerate two failures")]
@@ -103,7 +115,9 @@ public sealed class ManagersSummaryTests
                 RaftId = (ulong)i,
                 Address = $"10.0.0.{i}:4242",
                 Kind = c is 'l' or 'L' ? Kind.Learner : c == 'x' ? Kind.Leaving : Kind.Voter,
-                Reachable = c is 'u' or 'l' or 'x',
+                Reachable = c is 'u' or 'l' or 'x' or 's' or 'r',
+                Lagging = c == 's',
+                Recovering = c == 'r',
             });
         }
         return status;

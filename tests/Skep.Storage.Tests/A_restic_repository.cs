@@ -49,6 +49,41 @@ public sealed class A_restic_repository : Scratch
     }
 
     [Fact]
+    public async Task Is_verified_beside_a_reader_and_with_attributes_that_tar_cannot_express()
+    {
+        Shell(Source.Data, """echo > file; setfattr -n user.a=b -v c file; ln -s "$(printf 'caf\351')" latin""");
+        await Repository().OpenAsync(default);
+        VolumeStepResult made = await Repository().BackUpAsync(Source, default);
+        Assert.Contains("link latin is not UTF-8", Assert.Single(made.Warnings), StringComparison.Ordinal);
+
+        // This backup holds a lock until its input ends, which is when the verification begins to wait.
+        var time = new WaitObserver();
+        var hasLock = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task other = Repository("other").BackUpAsync(HoldLockAsync, default);
+        await hasLock.Task;
+        BackupSnapshot verified = await Repository(time: time).VerifyAsync(made.Snapshots[0].Id, default, sizeBytes: 42);
+        await other;
+
+        Assert.Equal(42UL, verified.SizeBytes);
+
+        async Task HoldLockAsync(Stream input, CancellationToken ct)
+        {
+            // More than a pipe holds, so restic has begun to read.
+            await input.WriteAsync(new byte[2 << 20], ct);
+            hasLock.SetResult();
+            await time.ShortWait.Task.WaitAsync(TimeSpan.FromMinutes(1), ct);
+        }
+    }
+
+    [Fact]
+    public async Task Is_not_created_again_after_it_has_vanished_with_its_snapshots()
+    {
+        await FailsAsync("has vanished", Repository().OpenAsync(default, mustExist: true));
+
+        Assert.False(Directory.Exists($"{Root}/repository"));
+    }
+
+    [Fact]
     public Task Is_not_created_below_a_missing_mount() => FailsAsync(
         "does not exist; create or mount it",
         new ResticRepository(new() { Location = $"{Root}/nfs/volume" }, "own", null, TimeProvider.System).OpenAsync(default));
@@ -64,4 +99,19 @@ public sealed class A_restic_repository : Scratch
 
     private async Task<string> VerifyAsync(Task<VolumeStepResult> backup) =>
         (await Repository().VerifyAsync((await backup).Snapshots[0].Id, default)).Id;
+
+    // Timeouts are long, so a short timer is the pause before a retry.
+    private sealed class WaitObserver : TimeProvider
+    {
+        public TaskCompletionSource ShortWait { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            if (dueTime > TimeSpan.Zero && dueTime < TimeSpan.FromSeconds(3))
+            {
+                ShortWait.TrySetResult();
+            }
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
+    }
 }

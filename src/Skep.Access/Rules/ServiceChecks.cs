@@ -151,6 +151,10 @@ internal static class ServiceChecks
         {
             next.PullOptions = old.PullOptions.Clone();
         }
+        if (wanted is not null)
+        {
+            DataLabels.Keep(wanted, stored?.Spec);
+        }
     }
 
     // The labels belong to it, because they decide who may open a shell.

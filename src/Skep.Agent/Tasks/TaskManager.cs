@@ -237,7 +237,7 @@ internal sealed class TaskManager : IDisposable
     {
         try
         {
-            await watch.RunAsync(() => Current.Status.State > TaskState.Running, _stopping.Token);
+            await watch.RunAsync(() => Current, _stopping.Token);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -251,7 +251,9 @@ internal sealed class TaskManager : IDisposable
 
     // Returns why the end of a task cannot be accepted yet, or null.
     private async Task<string?> ReportImageVolumesAsync(SwarmTask before, TaskStatus after, CancellationToken ct) =>
-        _imageVolumes is not null && HasStarted(before) && after.State > TaskState.Running ? await _imageVolumes.ReportLastAsync(ct) : null;
+        _imageVolumes is not null && HasStarted(before) && after.State > TaskState.Running
+            ? await _imageVolumes.ReportLastAsync(Current, ct)
+            : null;
 
     private async Task RunAsync()
     {

@@ -14,7 +14,7 @@ internal static class VolumeWriters
     /// <param name="others">The node's tasks. One that is being removed has the desired state REMOVE.</param>
     public static string? WhyWait(SwarmTask task, IEnumerable<SwarmTask> others)
     {
-        List<(string Volume, string Target)> written = [.. WrittenBy(task)];
+        List<(string Data, string Target)> written = [.. WrittenData.Of(task)];
         if (written.Count == 0)
         {
             return null;
@@ -22,14 +22,12 @@ internal static class VolumeWriters
         IEnumerable<string> reasons =
             from other in others
             where other is { DesiredState: >= TaskState.Shutdown, Status.State: TaskState.Starting or TaskState.Running }
-            from mount in WrittenBy(other)
-            where written.Exists(own => own.Volume == mount.Volume && Replaces(task, other, own.Target == mount.Target))
-            select $"waiting for task {ObjectNames.Of(other)} to stop, which still uses volume {mount.Volume}";
+            from mount in WrittenData.Of(other)
+            where written.Exists(own => own.Data == mount.Data
+                && (NamedVolumes.IsAnonymous(own.Data) || Replaces(task, other, own.Target == mount.Target)))
+            select $"waiting for task {ObjectNames.Of(other)} to stop, which still uses {WrittenData.Describe(mount.Data)}";
         return reasons.FirstOrDefault();
     }
-
-    private static IEnumerable<(string Volume, string Target)> WrittenBy(SwarmTask task) =>
-        NamedVolumes.WrittenBy(task).Concat(HostBinds.WrittenBy(task.Spec));
 
     // Replicas and services that share a volume on purpose do not wait for each other. A service may be created again under another name.
     private static bool Replaces(SwarmTask task, SwarmTask other, bool isSameTarget) =>

@@ -154,6 +154,19 @@ internal sealed class Worker : IAsyncDisposable
         }
     }
 
+    /// <summary>Stops the containers and processes, and removes nothing. Another machine runs these tasks.</summary>
+    public Task StopAllAsync(CancellationToken ct) => Task.WhenAll(Managers.Select(async manager =>
+    {
+        try
+        {
+            await (manager.Controller?.ShutdownAsync(ct) ?? Task.CompletedTask);
+        }
+        catch (Exception e) when (!ct.IsCancellationRequested)
+        {
+            VolumeLog.NotStopped(_logger, manager.Current.Id, e.Message);
+        }
+    }));
+
     /// <summary>Removes all tasks, for a node that leaves its cluster; returns when nothing is left of them.</summary>
     public async Task RemoveAllAsync(CancellationToken ct)
     {
@@ -214,7 +227,7 @@ internal sealed class Worker : IAsyncDisposable
         }
 
         ImageVolumeWatch? imageVolumes = controller is IImageVolumeController container && Volumes is not null && task.ServiceId.Length > 0
-            ? new(task.Id, container, Volumes, _time)
+            ? new(container, Volumes, _time)
             : null;
         TaskManager manager;
         lock (_takingOn)

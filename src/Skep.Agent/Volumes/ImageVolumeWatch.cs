@@ -1,11 +1,13 @@
+using Docker.Swarmkit.V1;
 using Skep.Agent.Executors;
 using Skep.Linux;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Agent.Volumes;
 
 /// <summary>Tells the leader when one task has written to a volume that only its image declares.</summary>
-internal sealed class ImageVolumeWatch(string taskId, IImageVolumeController controller, VolumeReports reports, TimeProvider time)
+internal sealed class ImageVolumeWatch(IImageVolumeController controller, VolumeReports reports, TimeProvider time)
 {
     // Most programs that keep data there write at their start.
     private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(1);
@@ -13,18 +15,22 @@ internal sealed class ImageVolumeWatch(string taskId, IImageVolumeController con
 
     private bool _hasNone;
 
-    /// <summary>Runs until the leader knows that all of them are written, or the task has ended.</summary>
-    public async Task RunAsync(Func<bool> hasEnded, CancellationToken ct)
+    /// <summary>
+    /// Runs until the leader knows that all of them are written, or the task has ended. The first report also has the
+    /// task's binds, because it may have started unchecked, before an upgrade.
+    /// </summary>
+    public async Task RunAsync(Func<SwarmTask> current, CancellationToken ct)
     {
-        int reported = 0;
-        for (int checks = 1; !hasEnded(); checks++)
+        int reported = VolumeReports.BindsOf(current()).Count > 0 ? -1 : 0;
+        for (int checks = 1; current().Status.State <= TaskState.Running; checks++)
         {
             await Task.Delay(Backoff.After(checks, FirstInterval, MaxInterval), time, ct);
             (List<ImageVolume>? all, _) = await TryFindAsync(ct);
             List<ImageVolume> written = all?.FindAll(static volume => volume.IsWritten) ?? [];
-            if (written.Count > reported && await reports.TryReportWrittenAsync(taskId, written, ct) is null)
+            if (written.Count > reported)
             {
-                reported = written.Count;
+                ReportResult result = await reports.TryReportWrittenAsync(current(), written, ct);
+                reported = result.IsDelivered ? written.Count : reported;
             }
             if (reported == all?.Count)
             {
@@ -35,14 +41,14 @@ internal sealed class ImageVolumeWatch(string taskId, IImageVolumeController con
 
     /// <summary>
     /// The leader must know of a write before it learns of the task's end, because the next task would start empty. Some
-    /// programs save their data only when they stop.
+    /// programs save their data only when they stop. The volumes that the task mounts by now are kept already.
     /// </summary>
     /// <returns>Why the end cannot be reported yet; null if it can.</returns>
-    public async Task<string?> ReportLastAsync(CancellationToken ct)
+    public async Task<string?> ReportLastAsync(SwarmTask task, CancellationToken ct)
     {
         (List<ImageVolume>? all, string? failure) = await TryFindAsync(ct);
-        List<ImageVolume> written = all?.FindAll(static volume => volume.IsWritten) ?? [];
-        return written.Count > 0 ? await reports.TryReportWrittenAsync(taskId, written, ct) : failure;
+        List<ImageVolume> written = all?.FindAll(volume => volume.IsWritten && !ImageVolumes.MountsPath(task.Spec, volume.Path)) ?? [];
+        return written.Count > 0 ? (await reports.TryReportWrittenAsync(task, written, ct)).Failure : failure;
     }
 
     private async Task<(List<ImageVolume>? Volumes, string? Failure)> TryFindAsync(CancellationToken ct)

@@ -13,6 +13,9 @@ internal static partial class VolumeLog
     [LoggerMessage(8934, LogLevel.Debug, "the engine's events about volumes have ended: {Reason}")]
     public static partial void EventsLost(ILogger logger, string reason);
 
+    [LoggerMessage(8938, LogLevel.Error, "cannot stop task {TaskId}, which also runs on another machine; stop it by hand: {Reason}")]
+    public static partial void NotStopped(ILogger logger, string taskId, string reason);
+
     [LoggerMessage(8936, LogLevel.Warning, "cannot create directory {Path} for a task: {Reason}")]
     public static partial void NotCreated(ILogger logger, string path, string reason);
 }

@@ -10,6 +10,10 @@ using Skep.V1;
 
 namespace Skep.Agent.Volumes;
 
+/// <param name="IsDelivered">False after a failure, and with a manager that lacks the feature.</param>
+/// <param name="Failure">Why the report must be repeated; null if it need not.</param>
+internal readonly record struct ReportResult(bool IsDelivered, string WaitReason = "", string? Failure = null);
+
 /// <summary>
 /// Tells the leader what is on the node's disk, and writes the identities that it assigns. The leader decides what
 /// follows from a report, because only it knows what should be there.
@@ -26,6 +30,9 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
     // One report at a time, so that the leader does not take an older view of the disk for the newer.
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly HashSet<string> _unwritable = new(StringComparer.Ordinal);
+
+    /// <summary>The paths that the leader checks. Global services have no slots, and use the directories of each node.</summary>
+    public static List<string> BindsOf(SwarmTask task) => task.Slot > 0 ? HostBinds.PathsOf(task.Spec) : [];
 
     /// <summary>
     /// Reports all volumes for as long as a session lasts: at its start, after the engine's events, and periodically.
@@ -44,34 +51,29 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
     public async Task<string?> WhyWaitAsync(SwarmTask task, bool isStarting, CancellationToken ct)
     {
         List<string> names = NamedVolumes.MountedBy(task);
-
-        // Global services have no slots, and use the directories of each node.
-        List<string> paths = task.Slot > 0 ? HostBinds.PathsOf(task.Spec) : [];
-        if (volumes is null || names.Count + paths.Count == 0)
+        if (volumes is null || names.Count + BindsOf(task).Count == 0)
         {
             return null;
         }
-        (string reason, string? failure) = await TryReportAsync(InspectAsync, ct);
+        (_, string reason, string? failure) = await TryReportAsync(InspectAsync, ct);
         return failure ?? (reason.Length > 0 ? reason : null);
 
         async Task<VolumeReport> InspectAsync()
         {
-            VolumeReport report = await InspectAllAsync(task.Id, names, ct);
+            VolumeReport report = await InspectAllAsync(task, names, ct);
             report.IsStarting = isStarting;
-            report.BindSources.Add(paths.Count > 0 ? await volumes.InspectPathsAsync(paths, ct) : []);
             return report;
         }
     }
 
     /// <summary>Tells the leader that a task has written to volumes of its image.</summary>
-    /// <returns>Why the leader does not know yet; null if it does.</returns>
-    public async Task<string?> TryReportWrittenAsync(string taskId, List<ImageVolume> written, CancellationToken ct)
+    public Task<ReportResult> TryReportWrittenAsync(SwarmTask task, List<ImageVolume> written, CancellationToken ct)
     {
-        return (await TryReportAsync(InspectAsync, ct)).Failure;
+        return TryReportAsync(InspectAsync, ct);
 
         async Task<VolumeReport> InspectAsync()
         {
-            VolumeReport report = await InspectAllAsync(taskId, written.Select(static volume => volume.Name), ct);
+            VolumeReport report = await InspectAllAsync(task, written.Select(static volume => volume.Name), ct);
             report.ImageVolumes.Add(written);
             return report;
         }
@@ -98,9 +100,10 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied
             && !RemovedNode.IsRefusal(e.Status.Detail);
 
-    private async Task<VolumeReport> InspectAllAsync(string taskId, IEnumerable<string> names, CancellationToken ct)
+    private async Task<VolumeReport> InspectAllAsync(SwarmTask task, IEnumerable<string> names, CancellationToken ct)
     {
-        var report = new VolumeReport { TaskId = taskId };
+        var report = new VolumeReport { TaskId = task.Id };
+        report.BindSources.Add(BindsOf(task) is [_, ..] paths ? await volumes!.InspectPathsAsync(paths, ct) : []);
         foreach (string name in names)
         {
             report.Volumes.Add(await volumes!.InspectAsync(name, ct));
@@ -108,21 +111,22 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         return report;
     }
 
-    private async Task<(string WaitReason, string? Failure)> TryReportAsync(Func<Task<VolumeReport>> inspect, CancellationToken ct)
+    private async Task<ReportResult> TryReportAsync(Func<Task<VolumeReport>> inspect, CancellationToken ct)
     {
         try
         {
             SessionChannel session = await sessions.CurrentAsync(ct).WaitAsync(CallTimeout, time, ct);
-            return (await ReportAsync(session.Calls, inspect, ct), null);
+            return new(IsDelivered: true, await ReportAsync(session.Calls, inspect, ct));
         }
         catch (RpcException e) when (IsUnsupported(e))
         {
-            return ("", null);
+            return new(IsDelivered: false);
         }
         catch (Exception e) when (e is RpcException or TimeoutException or TaskTemporaryException or ObjectDisposedException)
         {
             ct.ThrowIfCancellationRequested();
-            return ("", $"waiting for the check of its volumes: {(e as RpcException)?.Status.Detail ?? e.Message}");
+            string reason = (e as RpcException)?.Status.Detail ?? e.Message;
+            return new(IsDelivered: false, Failure: $"waiting for the check of its volumes: {reason}");
         }
     }
 

@@ -14,6 +14,7 @@ internal sealed class MountKeys
 {
     private const uint WritableByAll = 0b111;
 
+    // Nobody expects a path below these to be created, so a bind of one gets no warning.
     private static readonly string[] SystemDirectories = ["/dev/", "/etc/", "/proc/", "/run/", "/sys/", "/var/run/"];
     private static readonly string[] Recursions = ["enabled", "disabled", "writable", "readonly"];
 

@@ -10,7 +10,8 @@ namespace Skep.Manager.Dispatch;
 internal static class ClonedNodes
 {
     public const string Advice =
-        "The refused swarmd has stopped. If that machine is a copy, delete its state directory and its volumes, and join it again";
+        "The refused swarmd has stopped, with its tasks. If that machine is a copy, delete its state directory and its volumes, and "
+        + "join it again";
 
     private const int MaxShown = 20;
 

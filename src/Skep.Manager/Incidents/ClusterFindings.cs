@@ -113,11 +113,17 @@ internal static class ClusterFindings
     public static IEnumerable<Finding> OfBackups(IEnumerable<BackupSchedule> schedules, DateTimeOffset now) =>
         from schedule in schedules
         where VolumeProblems.Of(schedule, now) is not null
-        let what = schedule.SuspendedBecause.Length > 0 ? "is suspended" : schedule.Error.Length > 0 ? "failed" : "is overdue"
+        let what = schedule switch
+        {
+            { SuspendedBecause.Length: > 0 } => "is suspended",
+            { Error.Length: > 0 } => "failed",
+            _ when schedule.OverdueAt.ToDateTimeOffset() <= now => "is overdue",
+            _ => "is incomplete",
+        }
         select new Finding(Finding.Backup, schedule.Volume, TimeSpan.Zero, () => Finding.Text(
             schedule.Volume,
             $"The scheduled backup {what}; last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}",
-            "See the cause in swarmctl volume schedules",
+            schedule.Gap.Length > 0 ? "See the cause in swarmctl cluster status" : "See the cause in swarmctl volume schedules",
             "volumes"));
 
     private static Incident Describe(ClusterStore store, Node node, ManagersStatus? managers, DateTimeOffset now)

@@ -29,6 +29,7 @@ internal static class ManagersReport
                 },
                 Reachable = isReachable(member.Id),
                 Leader = member.Id == view.LeaderId,
+                Recovering = view.Abstaining.Contains(member.Id),
             };
             if (view.IsLeading && progress.TryGetValue(member.Id, out MemberProgress? known))
             {

@@ -299,7 +299,8 @@ internal sealed class StackPlanner
         step.DependsOn.Add(dependencies.Select(static dependency => new StoredDependency(dependency) { Restart = false }));
         successor.Warnings.Add(new SpecProblem
         {
-            Message = $"it takes over volume {takeover.Volume} from {takeover.PredecessorName}, which is stopped before it starts",
+            Message = $"it takes over {WrittenData.Describe(takeover.Volume)} from {takeover.PredecessorName}, "
+                + "which is stopped before it starts",
         });
     }
 
@@ -317,8 +318,9 @@ internal sealed class StackPlanner
         }
         if (stored.Spec.IsJob())
         {
-            // Every update runs a job, so a new registry login waits for the next run.
-            if (!IsSameButForLogin(service.Spec, stored.Spec))
+            // Every update runs a job, so a new registry login and new hints for its placement wait for the next run.
+            ServiceSpec wanted = DataLabels.Copy([SkepLabels.VolumeGroup, SkepLabels.BindCreate], stored.Spec, service.Spec);
+            if (!IsSameButForLogin(wanted, stored.Spec))
             {
                 return new(Action.Update, HasNewTasks: true);
             }

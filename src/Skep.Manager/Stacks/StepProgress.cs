@@ -126,7 +126,7 @@ internal sealed record StepProgress(string Text)
     // A task on a node that is down may still be writing, so it counts.
     private static StepProgress OfStop(Service service, StoredTakeover takeover, WhySnapshot cluster) =>
         cluster.TasksOf(service.Id).FirstOrDefault(static task => !task.HasEnded()) is { } writer
-            ? new($"stopping, because it writes to volume {takeover.Volume}") { IsBlocked = cluster.IsLost(writer) }
+            ? new($"stopping, because it writes to {WrittenData.Describe(takeover.Volume)}") { IsBlocked = cluster.IsLost(writer) }
             : new("stopped") { HasStarted = true, IsHealthy = true, IsReady = true };
 
     private static StepProgress Failed(string why) => new(why) { Failure = why };

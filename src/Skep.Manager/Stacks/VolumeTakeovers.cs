@@ -21,8 +21,8 @@ internal sealed record VolumeTakeover(Service Predecessor, string Volume)
 internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapshot cluster)
 {
     private readonly ILookup<string, Service> _writers = undeclared
-        .SelectMany(service => VolumesWrittenBy(service, cluster), static (service, volume) => (Service: service, Volume: volume))
-        .ToLookup(static writer => writer.Volume, static writer => writer.Service, StringComparer.Ordinal);
+        .SelectMany(service => DataWrittenBy(service, cluster), static (service, data) => (Service: service, Data: data))
+        .ToLookup(static writer => writer.Data, static writer => writer.Service, StringComparer.Ordinal);
 
     /// <summary>
     /// The spec with which a predecessor waits for its removal. It keeps its settings, in case the deployment fails.
@@ -39,7 +39,8 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapsh
     public static string? WhyRefused(VolumeTakeover takeover, bool prunes)
     {
         string name = UserText.Short(takeover.PredecessorName);
-        string conflict = $"service {name} has left the file, but still writes to volume {takeover.Volume}, and two writers can corrupt it";
+        string conflict =
+            $"service {name} has left the file, but still writes to {WrittenData.Describe(takeover.Volume)}, and two writers can corrupt it";
         if (takeover.Predecessor.Spec.Replicated is null)
         {
             return $"{conflict}: remove it first with swarmctl service rm {name}";
@@ -52,11 +53,11 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapsh
     /// </summary>
     public List<VolumeTakeover> Of(ResolvedService service)
     {
-        return
-        [
-            .. AddedTo(service).SelectMany(volume => _writers[volume], static (volume, writer) => new VolumeTakeover(writer, volume))
-                .DistinctBy(static takeover => takeover.Predecessor.Id),
-        ];
+        IEnumerable<VolumeTakeover> all =
+            from added in AddedTo(service)
+            from writer in WritersOf(added)
+            select new VolumeTakeover(writer, added);
+        return [.. all.DistinctBy(static takeover => takeover.Predecessor.Id)];
     }
 
     /// <summary>
@@ -70,20 +71,26 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapsh
             from other in added.Count > 0 ? declared : []
             from volume in WrittenBy(other.Stored?.Spec).Except(WrittenBy(other.Spec)).Intersect(added)
             where ImageReference.ShareRepository(other.Stored!.Spec.Task.Container.Image, service.Spec.Task.Container.Image)
-            select $"service {UserText.Short(other.Name)} writes to volume {volume} until it is updated, and two writers can corrupt it: "
-                + $"stop it first with swarmctl service scale {UserText.Short(other.Name)}=0";
+            select $"service {UserText.Short(other.Name)} writes to {WrittenData.Describe(volume)} until it is updated, and two writers "
+                + $"can corrupt it: stop it first with swarmctl service scale {UserText.Short(other.Name)}=0";
         return reasons.FirstOrDefault();
     }
 
     private static IEnumerable<string> AddedTo(ResolvedService service) => WrittenBy(service.Spec).Except(WrittenBy(service.Stored?.Spec));
 
-    // Volumes by their names, and the directories of a service with one task by their paths.
-    private static IEnumerable<string> WrittenBy(ServiceSpec? spec) => NamedVolumes.WrittenBy(spec).Select(static mount => mount.Volume)
-        .Concat(spec?.Replicated is { Replicas: 1 } ? HostBinds.PathsOf(spec.Task) : []);
+    private static IEnumerable<string> WrittenBy(ServiceSpec? spec) => WrittenData.Of(spec).Select(static mount => mount.Data);
 
     // Tasks may have an earlier spec, or still be stopping. A job without a schedule writes only while it has one.
-    private static IEnumerable<string> VolumesWrittenBy(Service service, WhySnapshot cluster) =>
-        cluster.TasksOf(service.Id).Where(static task => !task.HasEnded()).SelectMany(NamedVolumes.WrittenBy)
-            .Select(static mount => mount.Volume)
-            .Concat(service.Spec.IsJob() && !SkepLabels.Of(service).IsScheduled ? [] : WrittenBy(service.Spec)).Distinct();
+    private static IEnumerable<string> DataWrittenBy(Service service, WhySnapshot cluster)
+    {
+        bool countsDirectories = service.Spec.Replicated is { Replicas: <= 1 };
+        IEnumerable<string> ofTasks = cluster.TasksOf(service.Id).Where(static task => !task.HasEnded()).SelectMany(WrittenData.Of)
+            .Select(static mount => mount.Data).Where(data => countsDirectories || !WrittenData.IsDirectory(data));
+        bool startsTasks = !service.Spec.IsJob() || SkepLabels.Of(service).IsScheduled;
+        return ofTasks.Concat(startsTasks ? WrittenBy(service.Spec) : []).Distinct();
+    }
+
+    private IEnumerable<Service> WritersOf(string data) => WrittenData.IsDirectory(data)
+        ? _writers.Where(writers => WrittenData.Overlap(writers.Key, data)).SelectMany(static writers => writers)
+        : _writers[data];
 }

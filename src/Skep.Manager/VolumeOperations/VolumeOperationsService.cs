@@ -106,13 +106,21 @@ public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperatio
         return new() { Snapshots = { listed.Snapshots } };
     }
 
-    // The leader lists the snapshots of a volume that is lost.
+    // Snapshots are listed above all when the data is missing. If its node is lost too, the leader lists them.
+    private static string NodeFor(IStoreView view, StepAction action, string volume)
+    {
+        if (action != StepAction.List)
+        {
+            return VolumeChecks.NodeOf(view, volume).Id;
+        }
+        Node? node = view.Get<Node>(VolumeChecks.FindNode(view, volume) ?? "");
+        return TaskFacts.IsUnreachable(node) ? "" : VolumeChecks.Usable(view, node!.Id).Id;
+    }
+
     private async Task<VolumeStepResult> UseRepositoryAsync(
         StepAction action, BackupRepository repository, string volume, string nodeId, CancellationToken ct)
     {
-        nodeId = nodeId.Length > 0 || volume == VolumeBackups.Cluster ? nodeId : _store.Read(view =>
-            action == StepAction.List && TaskFacts.IsUnreachable(view.Get<Node>(VolumeChecks.FindNode(view, volume) ?? "")) ? ""
-            : VolumeChecks.NodeOf(view, volume).Id);
+        nodeId = nodeId.Length > 0 || volume == VolumeBackups.Cluster ? nodeId : _store.Read(view => NodeFor(view, action, volume));
         VolumeStep step = _store.Read(view => VolumeSessionSteps.InRepository(view, repository, volume));
         step.Action = action;
         step.MustExist = _store.Read(view => BackupSchedules.HasSnapshotsIn(view, volume, repository));

@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Specs;
@@ -9,13 +8,6 @@ using Skep.V1;
 using Kind = Skep.V1.BindSource.Types.Kind;
 
 namespace Skep.Manager.Volumes;
-
-/// <summary>The other nodes that could run a task, and which of them have data in its directories.</summary>
-/// <param name="IsComplete">Whether all of them have responded.</param>
-internal sealed record BindSearch(List<Node> WithData, bool IsComplete)
-{
-    public static BindSearch None { get; } = new([], IsComplete: true);
-}
 
 /// <summary>
 /// Compares the directories that a task is about to bind with what its service had. The first start pins the service to
@@ -27,15 +19,15 @@ internal sealed class BindReview
     private readonly Service _service;
     private readonly Node _node;
     private readonly List<BindSource> _local;
+    private readonly bool _isStarting;
 
-    private BindReview(SwarmTask task, Service service, Node node, List<BindSource> local) =>
-        (_task, _service, _node, _local) = (task, service, node, local);
-
-    public IEnumerable<string> Paths => _local.Select(static path => path.Path);
+    private BindReview(SwarmTask task, Service service, Node node, List<BindSource> local, bool isStarting) =>
+        (_task, _service, _node, _local, _isStarting) = (task, service, node, local, isStarting);
 
     private string? PinnedNodeId => HostBinds.NodeOf(_service.Spec);
 
-    private bool HasDataHere => _local.Exists(static path => path.HasData);
+    // It has started unchecked, before an upgrade of its node or of the managers.
+    private bool IsRunning => _task.Observed() == TaskState.Running;
 
     /// <summary>Null if the report has no local directory of a task on this node.</summary>
     public static BindReview? Of(IStoreView view, Node node, VolumeReport report)
@@ -47,14 +39,19 @@ internal sealed class BindReview
         }
         List<string> bound = [.. HostBinds.PathsOf(task.Spec).Intersect(HostBinds.PathsOf(service.Spec.Task))];
         List<BindSource> local = [.. report.BindSources.Where(path => path.Kind != Kind.Other && bound.Contains(path.Path))];
-        return local.Count == 0 ? null : new(task, service, node, local);
+        return local.Count == 0 ? null : new(task, service, node, local, report.IsStarting);
     }
 
-    /// <summary>The nodes that may have the data instead of this one; none if the choice is clear.</summary>
-    public List<Node> NodesToSearch(IStoreView view) =>
-        PinnedNodeId is null && !HasDataHere && ServiceData.MayPin(view, _service, SkepLabels.BindNode)
-            ? [.. view.List<Node>().Where(other => other.Id != _node.Id && CanRunOn(other))]
-            : [];
+    /// <summary>The nodes that may have the data instead of this one, and the paths to look at; none if the choice is clear.</summary>
+    public (List<Node> Nodes, List<string> Paths) PlanSearch(IStoreView view)
+    {
+        if (PinnedNodeId is not null || IsRunning || !ServiceData.MayPin(view, _service, SkepLabels.BindNode))
+        {
+            return ([], []);
+        }
+        BindChoice choice = ChoiceIn(view);
+        return choice.NeedsSearch ? ([.. view.List<Node>().Where(n => n.Id != _node.Id && CanRunOn(n))], choice.OwnPaths) : ([], []);
+    }
 
     /// <summary>Records the result, and adds to the instructions what the node has to do.</summary>
     public void Write(WriteTransaction tx, BindSearch search, VolumeInstructions instructions)
@@ -64,15 +61,20 @@ internal sealed class BindReview
             NoteUnpinned(tx);
             return;
         }
-        string? nodeId = PinnedNodeId ?? FindNodeOfSharer(tx) ?? Choose(search);
+        string? nodeId = PinnedNodeId;
         if (nodeId is null)
         {
-            instructions.WaitReason = search.WithData.Count > 1 ? AskToChoose(search) : "";
-            return;
-        }
-        if (PinnedNodeId is null)
-        {
+            (nodeId, instructions.WaitReason) = IsRunning ? (_node.Id, "") : ChoiceIn(tx).Make(search);
+            if (nodeId is null)
+            {
+                return;
+            }
             Pin(tx, nodeId);
+        }
+        else if (nodeId == _node.Id && _isStarting && HostBinds.NodeOf(_service.PreviousSpec) is { } earlier && earlier != nodeId)
+        {
+            // From here on, the directory on the earlier node is outdated, so a rollback must not return to it.
+            ServiceData.SetLabel(tx, _service, SkepLabels.BindNode, nodeId);
         }
         if (nodeId != _node.Id)
         {
@@ -85,34 +87,19 @@ internal sealed class BindReview
     private bool CanRunOn(Node node) => node.Description?.Engine?.EngineVersion.Length > 0
         && Feasibility.Fits(TaskRequirements.Of(_task), new NodeState(node), FeasibilityFilters.Constraints | FeasibilityFilters.Platform);
 
-    private string? FindNodeOfSharer(IStoreView view)
+    private BindChoice ChoiceIn(IStoreView view)
     {
-        IEnumerable<string> nodeIds =
+        IEnumerable<BindSharer> sharers =
             from other in view.List<Service>()
             let nodeId = HostBinds.NodeOf(other.Spec)
-            where nodeId is not null && HostBinds.PathsOf(other.Spec.Task).Intersect(Paths).Any()
-            where view.Get<Node>(nodeId) is { } node && CanRunOn(node)
+            where nodeId is not null
+            let shared = HostBinds.PathsOf(other.Spec.Task).Intersect(_local.Select(static source => source.Path)).ToList()
+            let node = view.Get<Node>(nodeId)
+            where shared.Count > 0 && node is not null && CanRunOn(node)
             orderby nodeId != _node.Id
-            select nodeId;
-        return nodeIds.FirstOrDefault();
+            select new BindSharer(node, shared);
+        return new(_service.Spec, _node, _local, sharers.FirstOrDefault());
     }
-
-    // Without a choice, the engine rejects a task whose directory is missing, and the next one tries another node.
-    private string? Choose(BindSearch search)
-    {
-        if (search.WithData.Count > 0)
-        {
-            return search.WithData is [var only] ? only.Id : null;
-        }
-        bool canStart = _local.TrueForAll(
-            path => path.Kind == Kind.Directory || (search.IsComplete && HostBinds.MayCreate(_service.Spec, path.Path)));
-        return canStart ? _node.Id : null;
-    }
-
-    private string AskToChoose(BindSearch search) =>
-        $"waiting, because several nodes have data in {UserText.List(Paths)}: "
-        + $"{UserText.List(search.WithData.Select(static node => $"{NodeNames.Of(node)} ({node.Id})"))}. Choose one: "
-        + BindAdvice.SetNode(_service.Spec.Annotations.Name, "NODE_ID");
 
     private void Pin(WriteTransaction tx, string nodeId)
     {
@@ -167,7 +154,7 @@ internal sealed class BindReview
 
     private void NoteUnpinned(WriteTransaction tx)
     {
-        if (ServiceData.HasOneWriter(_service) && _local.Exists(static path => path.Kind == Kind.Directory))
+        if (HostBinds.HasOneWriter(_service.Spec) && _local.Exists(static path => path.Kind == Kind.Directory))
         {
             ServiceData.Change(tx, _service, found => found.UnpinnedNodeId = _node.Id);
         }

@@ -44,7 +44,7 @@ internal sealed class DataNotes(IStoreView view, Service service)
 
     private IEnumerable<Reason> UnkeptVolumes()
     {
-        bool canKeep = ServiceData.HasOneWriter(service) && !ImageVolumeAdoption.StartsFirst(service.Spec);
+        bool canKeep = HostBinds.HasOneWriter(service.Spec) && !ImageVolumeAdoption.StartsFirst(service.Spec);
         string keep = canKeep
             ? $"To keep it: {Update} --force --label-add {SkepLabels.ImageVolumes.Name}={SkepLabels.Keep}"
             : "To keep new data, mount a named volume there";
@@ -68,7 +68,7 @@ internal sealed class DataNotes(IStoreView view, Service service)
     private IEnumerable<Reason> UnpinnedBinds()
     {
         string nodeId = ServiceData.Of(view, service).UnpinnedNodeId;
-        if (nodeId.Length > 0 && ServiceData.HasOneWriter(service) && HostBinds.NodeOf(service.Spec) is null
+        if (nodeId.Length > 0 && HostBinds.HasOneWriter(service.Spec) && HostBinds.NodeOf(service.Spec) is null
             && HostBinds.WrittenBy(service.Spec.Task).Any() && service.Spec.Task.Placement is not { Constraints.Count: > 0 })
         {
             yield return new()

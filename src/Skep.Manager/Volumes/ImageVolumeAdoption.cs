@@ -42,6 +42,41 @@ internal static class ImageVolumeAdoption
         });
     }
 
+    /// <summary>Whether the service's only task has its volumes in another slot than the label says, as after scaling down.</summary>
+    public static bool HasChangedSlot(IStoreView view, Node node, VolumeReport report) =>
+        view.Get<SwarmTask>(report.TaskId) is { } task && task.NodeId == node.Id && task.IsWanted()
+        && view.Get<Service>(task.ServiceId) is { } service && ImageVolumes.GoWithAnySlot(service.Spec)
+        && ImageVolumes.Of(service.Spec).Any(kept => kept.Slot != task.Slot);
+
+    /// <summary>Otherwise, scaling up again would give the volumes to a second task.</summary>
+    public static void WriteSlot(WriteTransaction tx, Node node, VolumeReport report)
+    {
+        if (HasChangedSlot(tx, node, report))
+        {
+            SwarmTask task = tx.Get<SwarmTask>(report.TaskId)!;
+            Service service = tx.Get<Service>(task.ServiceId)!;
+            SetLabel(tx, service, SkepLabels.Of(service).KeptVolumes.Select(kept => kept with { Slot = task.Slot }));
+        }
+    }
+
+    /// <summary>Why a task may not mount a volume of its image, or null. Managers of earlier releases store any label.</summary>
+    public static string? WhyWait(IStoreView view, SwarmTask task)
+    {
+        if (view.Get<Service>(task.ServiceId) is not { } service)
+        {
+            return null;
+        }
+        if (ImageVolumes.DifferIn(task, service.Spec))
+        {
+            return "waiting for its replacement, which has the right volumes of its image";
+        }
+        IEnumerable<string> mounted = (task.Spec.Container?.Mounts ?? []).Where(ImageVolumes.IsOne).Select(static mount => mount.Source);
+        return mounted.Except(ServiceData.Of(view, service).KeptVolumes).FirstOrDefault() is { } foreign
+            ? $"waiting, because label {SkepLabels.ImageVolumes.Name} names volume {foreign}, which the service has not written: "
+                + "create the service again"
+            : null;
+    }
+
     /// <summary>With this order, the old and the new task would write to a kept volume together.</summary>
     public static bool StartsFirst(ServiceSpec spec) => spec.Update?.Order == UpdateConfig.Types.UpdateOrder.StartFirst
         || spec.Rollback?.Order == UpdateConfig.Types.UpdateOrder.StartFirst;
@@ -52,6 +87,9 @@ internal static class ImageVolumeAdoption
             || (task.DesiredState == TaskState.Remove && service.PreviousSpec is { } before && !NamedVolumes.HasOneTask(before));
         return !isSurplusReplica && !StartsFirst(service.Spec) && ServiceData.MayPin(view, service, SkepLabels.ImageVolumes);
     }
+
+    private static void SetLabel(WriteTransaction tx, Service service, IEnumerable<KeptVolume> kept) =>
+        ServiceData.SetLabel(tx, service, SkepLabels.ImageVolumes, CsvLine.Join(kept.Select(static volume => volume.ToString())));
 
     // The orchestrator replaces the service's other tasks, which lack the mounts.
     private static void Keep(WriteTransaction tx, Service service, SwarmTask task, Node node, List<ImageVolume> written, Timestamp now)
@@ -72,7 +110,8 @@ internal static class ImageVolumeAdoption
         {
             return;
         }
-        ServiceData.SetLabel(tx, service, SkepLabels.ImageVolumes, CsvLine.Join(kept.Select(static k => k.ToString())));
+        SetLabel(tx, service, kept);
+        ServiceData.Change(tx, service, found => found.KeptVolumes.Add(kept.Skip(known).Select(static volume => volume.Name)));
 
         // Its container has exactly these volumes, so the task keeps running.
         SwarmTask changed = task.SharingCopy();

@@ -54,12 +54,22 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
     public async Task<BindSearch> FindDirectoriesAsync(List<Node> nodes, IEnumerable<string> paths, CancellationToken ct)
     {
         var request = new BindSourceList { Paths = { paths.Select(static path => new BindSource { Path = path }) } };
-        List<Node> asked = [.. nodes.Where(static n => n.Supports(Feature.FoundData) && !TaskFacts.IsUnreachable(n)).Take(MaxNodesAsked)];
-        BindSourceList?[] responses = await Task.WhenAll(asked.Select(
-            async node => (await _nodes.SendAsync(node, new() { InspectPaths = request }, RefreshTimeout, ct)).End?.Paths));
+        List<Node> asked = [.. nodes.Where(static n => n.Supports(Feature.FoundData)).OrderBy(TaskFacts.IsUnreachable).Take(MaxNodesAsked)];
+        BindHolder?[] responses = await Task.WhenAll(asked.Select(AskAsync));
         return new(
-            WithData: [.. asked.Where((_, i) => responses[i]?.Paths.Any(static path => path.HasData) == true)],
-            IsComplete: responses.Count(static response => response is not null) == nodes.Count);
+            Found: [.. responses.OfType<BindHolder>()],
+            Silent: [.. asked.Where((_, i) => responses[i] is null)],
+            Unchecked: [.. nodes.ExceptBy(asked.Select(static node => node.Id), static node => node.Id)]);
+
+        async Task<BindHolder?> AskAsync(Node node)
+        {
+            if (TaskFacts.IsUnreachable(node))
+            {
+                return null;
+            }
+            (ConnectionEnd? end, _) = await _nodes.SendAsync(node, new() { InspectPaths = request }, RefreshTimeout, ct);
+            return end?.Paths is { } found ? new(node, [.. found.Paths]) : null;
+        }
     }
 
     /// <returns>Why the node does not have the image; null if it does.</returns>

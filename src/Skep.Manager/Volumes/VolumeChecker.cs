@@ -48,11 +48,15 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
         {
             await store.UpdateAsync(tx => ImageVolumeAdoption.Write(tx, node, report, time.GetUtcNow().ToTimestamp()), ct);
         }
+        if (store.Read(view => ImageVolumeAdoption.HasChangedSlot(view, node, report)))
+        {
+            await store.UpdateAsync(tx => ImageVolumeAdoption.WriteSlot(tx, node, report), ct);
+        }
         var ofBinds = new VolumeInstructions();
         if (store.Read(view => BindReview.Of(view, node, report)) is { } binds)
         {
-            List<Node> others = store.Read(binds.NodesToSearch);
-            BindSearch found = others.Count == 0 ? BindSearch.None : await search(others, binds.Paths, ct);
+            (List<Node> others, List<string> paths) = store.Read(binds.PlanSearch);
+            BindSearch found = others.Count == 0 ? BindSearch.None : await search(others, paths, ct);
             await store.UpdateAsync(tx => BindReview.Of(tx, node, report)?.Write(tx, found, ofBinds), ct);
         }
         await ReviewAsync(node, report.Volumes, ct);
@@ -163,6 +167,11 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
         if (view.Get<SwarmTask>(report.TaskId) is not { } task || task.NodeId != node.Id)
         {
             return "waiting for its removal, because the managers do not know it";
+        }
+
+        if (ImageVolumeAdoption.WhyWait(view, task) is { } notKept)
+        {
+            return notKept;
         }
 
         // The successors of an operation are prepared before their data is there.

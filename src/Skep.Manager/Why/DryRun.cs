@@ -67,7 +67,7 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
                 : admission.UpdateService(
                     new() { ServiceId = planned.ServiceId, ServiceVersion = present.Service?.Meta.Version, Spec = spec });
         });
-        SpecPlan plan = ServicePlans.Describe(present!.Service?.Spec, WithVolumeGroupOf(admitted, spec), errors, nodes);
+        SpecPlan plan = ServicePlans.Describe(present!.Service?.Spec, WithDataLabelsOf(admitted, spec), errors, nodes);
         plan.Warnings.Add(routeWarnings);
         if (admitted is not null)
         {
@@ -83,16 +83,8 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
         return plan;
     }
 
-    private static ServiceSpec WithVolumeGroupOf(Service? admitted, ServiceSpec spec)
-    {
-        if (SkepLabels.Of(admitted)[SkepLabels.VolumeGroup] is not { } group)
-        {
-            return spec;
-        }
-        ServiceSpec copy = spec.Clone();
-        copy.Annotations.Labels[SkepLabels.VolumeGroup.Name] = group;
-        return copy;
-    }
+    private static ServiceSpec WithDataLabelsOf(Service? admitted, ServiceSpec spec) =>
+        admitted is null ? spec : DataLabels.Copy([SkepLabels.VolumeGroup, .. DataLabels.All], admitted.Spec, spec);
 
     private List<string> PublishersOf(uint port)
     {

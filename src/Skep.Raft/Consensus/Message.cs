@@ -50,7 +50,7 @@ internal sealed record Message
     /// <summary>In the response to a heartbeat: the sender has lost entries, and does not vote.</summary>
     public bool Reject { get; init; }
 
-    /// <summary>Rejected append: the follower's last index whose term may still match.</summary>
+    /// <summary>Rejected append: the follower's last index whose term may still match. Rejected vote: whether it abstains.</summary>
     public ulong Hint { get; init; }
 
     /// <summary>Vote: the election is part of a leadership transfer, so promises to that leader do not apply.</summary>

@@ -134,6 +134,7 @@ internal sealed partial class RaftCore
                 To = m.From,
                 Term = pre && granted ? m.Term : Term,
                 Reject = !granted,
+                Hint = IsRecovering ? Abstention : 0,
             },
             _termWrite);
     }

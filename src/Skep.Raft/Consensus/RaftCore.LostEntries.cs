@@ -7,8 +7,29 @@ internal sealed partial class RaftCore
     // In place of a vote on disk, so that it lasts through restarts. Earlier releases read it as another member's ID.
     private const ulong Abstention = ulong.MaxValue;
 
+    private readonly SortedSet<ulong> _abstaining = [];
+
     /// <summary>Whether this member has lost entries, and neither votes nor campaigns until it has them again.</summary>
     public bool IsRecovering => _votedFor == Abstention;
+
+    /// <summary>The members that are recovering, as far as this one knows without a leader. It only informs the status.</summary>
+    public IEnumerable<ulong> Abstaining => IsRecovering ? _abstaining.Append(Id) : _abstaining;
+
+    private void NoteAbstention(Message m)
+    {
+        if (Leader != 0)
+        {
+            _abstaining.Clear();
+        }
+        else if (m is { Type: MessageType.PreVoteResponse, Hint: Abstention })
+        {
+            _abstaining.Add(m.From);
+        }
+        else if (m.Type is MessageType.PreVote or MessageType.PreVoteResponse)
+        {
+            _abstaining.Remove(m.From);
+        }
+    }
 
     /// <summary>
     /// A heartbeat's commit index is never above what this member has acknowledged in this term. Its log term is 0 if

@@ -149,6 +149,7 @@ internal sealed partial class RaftCore
         if (message.To == Id && !IsFromAnotherGroup(message) && Admit(message))
         {
             Handle(message);
+            NoteAbstention(message);
         }
     }
 

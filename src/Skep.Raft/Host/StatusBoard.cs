@@ -63,7 +63,7 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
             || status.Role != Status.Role || status.LeaderId != Status.LeaderId || status.IsReady != Status.IsReady
             || status.CommitIndex != Status.CommitIndex || status.LastIndex != Status.LastIndex
             || !ReferenceEquals(status.Configuration, Status.Configuration)
-            || !status.LagByMember.SequenceEqual(Status.LagByMember))
+            || !status.LagByMember.SequenceEqual(Status.LagByMember) || !status.Abstaining.SequenceEqual(Status.Abstaining))
         {
             bool isSameLead = status.Term == Status.Term && status.LeaderId == Status.LeaderId && status.IsReady == Status.IsReady;
             Status = status;
@@ -90,6 +90,7 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
         RoleOf(core.Role), core.Term, core.Leader, core.Configuration, core.LastIndex, core.Commit, applied)
     {
         IsReady = IsReady(core, applied),
+        Abstaining = [.. core.Abstaining],
         LagByMember = core.Members.ToDictionary(static m => m.Key, m => core.LastIndex - Math.Min(core.LastIndex, m.Value.Match)),
     };
 

@@ -32,15 +32,18 @@ public static class DataLabels
 
     /// <summary>A spec with exactly the labels of another; the same object if it has them already.</summary>
     /// <param name="source">Null for none.</param>
-    public static ServiceSpec CopyTo(ServiceSpec spec, ServiceSpec? source)
+    public static ServiceSpec CopyTo(ServiceSpec spec, ServiceSpec? source) => Copy(All, source, spec);
+
+    /// <summary>Like <see cref="CopyTo"/>, for any labels.</summary>
+    public static ServiceSpec Copy(IReadOnlyList<ServiceLabel> labels, ServiceSpec? source, ServiceSpec spec)
     {
-        if (All.All(label => ValueOf(spec, label) == ValueOf(source, label)))
+        if (labels.All(label => ValueOf(spec, label) == ValueOf(source, label)))
         {
             return spec;
         }
         ServiceSpec copy = spec.Clone();
         copy.Annotations ??= new();
-        foreach (ServiceLabel label in All)
+        foreach (ServiceLabel label in labels)
         {
             copy.Annotations.Labels.Remove(label.Name);
             if (ValueOf(source, label) is { } value)

@@ -53,12 +53,20 @@ public static class ServiceWarnings
 
     private static IEnumerable<SpecProblem> OfSettings(ServiceSpec spec, int nodes)
     {
-        foreach (string path in NamedVolumes.HasOneTask(spec) && !spec.IsJob() ? [] : SkepLabels.Requested(spec).CreatedPaths)
+        foreach (string path in HostBinds.HasOneWriter(spec) ? [] : SkepLabels.Requested(spec).CreatedPaths)
         {
             yield return Warning(
                 "task.container.mounts",
-                $"{UserText.Short(path)} is created only for a service with one replica: it must exist on each task's node, and each "
-                + "node has its own data");
+                $"{UserText.Short(path)} is created only for a service with one replica that stays on its node: it must exist on "
+                + "each task's node, and each node has its own data");
+        }
+        IEnumerable<string> written = NamedVolumes.HasOneTask(spec) ? [] : NamedVolumes.WrittenBy(spec).Select(static m => m.Volume);
+        foreach (string volume in written.Intersect(SkepLabels.Requested(spec).GroupedVolumes))
+        {
+            yield return Warning(
+                "task.container.mounts",
+                $"several replicas write to volume {UserText.Short(volume)} on its node at the same time, which can corrupt a "
+                + "database: if they only read, mount it read-only");
         }
         TimeSpan delay = ServiceDefaults.RestartDelayOf(spec.Task);
         TimeSpan window = ServiceDefaults.TimeOf(spec.Task?.Restart?.Window, TimeSpan.Zero);
@@ -106,7 +114,7 @@ public static class ServiceWarnings
         }
     }
 
-    // Two tasks would write to one named volume.
+    // Two tasks would write to the same files.
     private static IEnumerable<SpecProblem> OfVolumes(ServiceSpec spec)
     {
         if (SkepLabels.Requested(spec).HasPerNodeVolumes)
@@ -131,13 +139,22 @@ public static class ServiceWarnings
             }
             else if (isStable && startsFirst is not null)
             {
-                yield return Warning(
-                    $"{startsFirst}.order",
-                    $"with start-first, the old and the new task write to volume {name} at the same time, which can corrupt a "
-                    + $"database: choose --{startsFirst}-order stop-first");
+                yield return OfOverlap(startsFirst, name);
+            }
+        }
+        if (startsFirst is not null && HostBinds.HasOneWriter(spec))
+        {
+            foreach (string data in ImageVolumes.Of(spec).Select(static kept => kept.Path).Concat(HostBinds.PathsOf(spec.Task)))
+            {
+                yield return OfOverlap(startsFirst, UserText.Short(data));
             }
         }
     }
+
+    private static SpecProblem OfOverlap(string config, string data) => Warning(
+        $"{config}.order",
+        $"with start-first, the old and the new task write to {WrittenData.Describe(data)} at the same time, which can corrupt a "
+        + $"database: choose --{config}-order stop-first");
 
     // Also catches a typo in the prefix, such as skpe.role, if the rest is the name of a label.
     private static IEnumerable<string> UnknownLabels(ServiceSpec spec) => (spec.Annotations?.Labels.Keys ?? []).Where(static key =>

@@ -88,7 +88,10 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
             // tar cannot express every extended attribute. zip has none, but is slower. A corrupt snapshot fails in both.
             await DumpAsync(id, "/", Stream.Null, ct, "--archive", "zip");
         }
-        await RunWithLockAsync(Command(StallTimeout, ["tag", "--set", $"{Verified},{SizeTag}{sizeBytes}", id, .. Cache]), ct);
+
+        // A leader of an earlier release does not send the size.
+        string tags = sizeBytes > 0 ? $"{Verified},{SizeTag}{sizeBytes}" : Verified;
+        await RunWithLockAsync(Command(StallTimeout, ["tag", "--set", tags, id, .. Cache]), ct);
         return (await SnapshotsAsync(ct)).Find(s => s.Tag == Verified && s.Original.StartsWith(id, StringComparison.Ordinal)).Snapshot
             ?? throw new IOException($"snapshot {id} is missing in {repository.Location} after its verification");
     }

@@ -37,6 +37,9 @@ public sealed record MembersView(
     ulong CommitIndex,
     ulong AppliedIndex)
 {
+    /// <summary>The members that do not vote because they have lost entries, as far as known without a leader.</summary>
+    public IReadOnlyList<ulong> Abstaining { get; init; } = [];
+
     /// <summary>The members that form the quorum, including leaving ones while a change is in progress.</summary>
     public IEnumerable<ClusterMember> Voters => Members.Where(static m => m.Kind == MemberKind.Voter);
 

@@ -108,7 +108,10 @@ public sealed class GroupMembers
             ],
             status.LastIndex,
             status.CommitIndex,
-            status.AppliedIndex);
+            status.AppliedIndex)
+        {
+            Abstaining = status.Abstaining,
+        };
     }
 
     private sealed record Seen(ReplicaStatus Status, MembersView View);

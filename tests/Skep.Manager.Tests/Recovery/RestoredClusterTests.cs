@@ -2,8 +2,13 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Skep.Identity.Authorization;
 using Skep.Identity.Certificates;
+using Skep.Manager.Alerts;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Recovery;
+using Skep.Manager.Sites;
 using Skep.Manager.Tests.Control;
+using Skep.Specs.Labels;
+using Skep.V1;
 
 namespace Skep.Manager.Tests.Recovery;
 
@@ -67,6 +72,32 @@ public sealed class RestoredClusterTests : IDisposable
             ("web", "key"),
             (restored.Content.Store.Services
                 .Single().Spec.Annotations.Name, restored.Content.Store.Secrets.Single().Spec.Annotations.Name));
+    }
+
+    [Fact]
+    public async Task A_new_cluster_does_not_repeat_the_jobs_alerts_and_certificate_orders_of_the_original()
+    {
+        ServiceSpec spec = ControlCluster.ServiceSpec("invoices");
+        (spec.ReplicatedJob, spec.Annotations.Labels[SkepLabels.Schedule.Name]) = (new() { TotalCompletions = 1 }, "@daily");
+        Service job = await _cluster.CreateService(spec);
+        DateTimeOffset now = _cluster.Time.GetUtcNow();
+        _cluster.Add(new SwarmTask { Id = "migrated", JobIteration = new(), Status = new() { State = TaskState.Complete } });
+        await _cluster.Store.UpdateAsync(tx =>
+        {
+            JobSchedules.Stored.Put(tx, job.Id, JobSchedules.Of(job, stored: null, now)!);
+            StoredReceivers.Kind.Put(tx, "pager", new());
+            StoredSettings.Put(tx, new() { AcmeDirectory = "https://acme.example/directory" });
+        });
+
+        StoreSnapshot clone = RestoredCluster.AsNew(Backup(), Index, NewNode, _cluster.Time).Content.Store;
+
+        Assert.Equal("migrated", Assert.Single(clone.Tasks).Id);
+        Assert.DoesNotContain(clone.Resources, static resource => StoredReceivers.Kind.KeyOf(resource) is not null);
+        Assert.Empty(clone.Resources.Select(StoredSettings.Read).Single(static settings => settings is not null)!.AcmeDirectory);
+        JobSchedule schedule = clone.Resources.Select(static r => JobSchedules.Stored.Read(r)?.Value).OfType<JobSchedule>().Single();
+        Assert.True(JobSchedules.Of(job, schedule, now)!.Suspended);
+        Service updated = await _cluster.UpdateService(job, static s => s.Task.ForceUpdate++);
+        Assert.False(JobSchedules.Of(updated, schedule, now)!.Suspended);
     }
 
     [Fact]

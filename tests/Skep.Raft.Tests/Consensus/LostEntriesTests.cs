@@ -47,6 +47,24 @@ public sealed class LostEntriesTests
         Assert.Equal([2UL], leader.Core.MemberProgress().Where(static m => m.IsRecovering).Select(static m => m.Id));
     }
 
+    [Fact]
+    public void A_candidate_knows_which_member_abstains_until_there_is_a_leader()
+    {
+        Heartbeat(term: 3, commit: 9, logTerm: 3);
+        _member.Tick(10 * HandDrivenMember.ElectionMs);
+        _member.Receive(new() { Type = MessageType.PreVote, From = 3, To = 1, Term = 5, Index = 9, LogTerm = 3 });
+        _member.Sync();
+        Message refusal = _member.Sent.Single(static m => m.Type == MessageType.PreVoteResponse);
+        var candidate = new HandDrivenMember(3);
+
+        candidate.Receive(refusal with { From = 2, To = 1 });
+        Assert.Equal([1UL], _member.Core.Abstaining);
+        Assert.Equal([2UL], candidate.Core.Abstaining);
+
+        candidate.Receive(new() { Type = MessageType.Heartbeat, From = 3, To = 1, Term = 5 });
+        Assert.Empty(candidate.Core.Abstaining);
+    }
+
     private void Heartbeat(ulong term, ulong commit, ulong logTerm) =>
         _member.Receive(new() { Type = MessageType.Heartbeat, From = 2, To = 1, Term = term, Commit = commit, LogTerm = logTerm });
 }

@@ -21,30 +21,27 @@ internal sealed class AnonymousVolumes(ContainerInspectResponse container, Engin
         .Where(mount => !Requested.Any(requested => requested.Target?.TrimEnd('/') == mount.Destination))
         .Take(ImageVolumes.MaxPerService);
 
-    /// <summary>Call it just before the container starts.</summary>
-    public void MarkStart()
+    /// <summary>Call it just before the container starts. Without the mark, the engine's time of the start counts.</summary>
+    public async Task MarkStartAsync(CancellationToken ct)
     {
         foreach (MountPoint mount in OfImage)
         {
-            _ = TryOnDisk(mount, static first =>
-            {
-                first.MarkStart();
-                return true;
-            });
+            await TryOnDiskAsync(mount, static first => first.MarkStart(), ct);
         }
     }
 
-    /// <summary>The volumes that only the image declares. It blocks while it reads the disk.</summary>
+    /// <summary>The volumes that only the image declares.</summary>
     /// <param name="startedAt">Null if the container has not been started.</param>
-    public List<ImageVolume> Inspect(DateTimeOffset? startedAt) =>
-    [
-        .. OfImage.Select(mount => new ImageVolume
+    public async Task<List<ImageVolume>> InspectAsync(DateTimeOffset? startedAt, CancellationToken ct)
+    {
+        List<ImageVolume> volumes = [];
+        foreach (MountPoint mount in OfImage)
         {
-            Name = mount.Name,
-            Path = mount.Destination,
-            IsWritten = startedAt is { } start && TryOnDisk(mount, first => first.HasHappened(start)),
-        }),
-    ];
+            bool isWritten = startedAt is { } start && await IsWrittenAsync(mount, start, ct);
+            volumes.Add(new() { Name = mount.Name, Path = mount.Destination, IsWritten = isWritten });
+        }
+        return volumes;
+    }
 
     /// <summary>Removes the container with its volumes, except those that the cluster keeps.</summary>
     /// <param name="mounted">The volumes that its task has by now. They are kept even if their identity could not be written.</param>
@@ -69,17 +66,36 @@ internal sealed class AnonymousVolumes(ContainerInspectResponse container, Engin
 
     private static bool HasIdentity(MountPoint mount) => new IdentityFile(Path.GetDirectoryName(mount.Source)!, mount.Source).Exists;
 
-    // A daemon without access to the engine's directory runs unchecked, and a container may delete files during a walk.
-    private bool TryOnDisk(MountPoint mount, Func<FirstWrite, bool> use)
+    // A running container may delete files during the walk, and there will be another one. After its end, a volume that
+    // cannot be read counts as written, or it would be deleted.
+    private async Task<bool> IsWrittenAsync(MountPoint mount, DateTimeOffset start, CancellationToken ct)
+    {
+        bool hasHappened = false;
+        bool isRead = await TryOnDiskAsync(mount, first => hasHappened = first.HasHappened(start), ct);
+        return isRead ? hasHappened : container.State?.Running != true;
+    }
+
+    // A daemon that does not see the engine's directory runs unchecked, which is no failure.
+    private async Task<bool> TryOnDiskAsync(MountPoint mount, Action<FirstWrite> use, CancellationToken ct)
     {
         try
         {
-            return use(new(mount.Source!));
+            return await services.Disks.RunAsync(mount.Name!, UseIfVisible, ct) is not null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             DockerLog.VolumeNotRead(services.Logger, mount.Name!, e.Message);
-            return false;
+            return e is UnauthorizedAccessException;
+        }
+
+        FirstWrite UseIfVisible()
+        {
+            var first = new FirstWrite(mount.Source!);
+            if (Directory.Exists(mount.Source))
+            {
+                use(first);
+            }
+            return first;
         }
     }
 }

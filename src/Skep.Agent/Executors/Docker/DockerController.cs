@@ -102,7 +102,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             await _engineApi.BeforeStartAsync(created, ct);
             await _mounts.OpenSandboxAsync(_files, ct);
             await AttachAsync(created, ct);
-            new AnonymousVolumes(created, _services).MarkStart();
+            await new AnonymousVolumes(created, _services).MarkStartAsync(ct);
             _hasRequestedStart = true;
             try
             {
@@ -252,7 +252,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         }
         DateTimeOffset? startedAt =
             inspection.WasStarted ? DateTimeOffset.Parse(container.State!.StartedAt, CultureInfo.InvariantCulture) : null;
-        return await Task.Run(() => new AnonymousVolumes(container, _services).Inspect(startedAt), ct);
+        return await new AnonymousVolumes(container, _services).InspectAsync(startedAt, ct);
     }
 
     public Task CheckRuntimeAsync(CancellationToken ct) => _watch.InspectAsync(ct);

@@ -17,4 +17,7 @@ internal sealed record EngineServices(
     StopMarks UnhealthyMarks,
     EngineOverlays Overlays,
     ResolverFiles Resolvers,
-    ILogger Logger);
+    ILogger Logger)
+{
+    public DiskInspections Disks { get; } = new(Options.Time);
+}

@@ -19,7 +19,6 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     private static readonly TimeSpan RemovalInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly VolumeSizes _sizes = new(services.Options.Time, services.Logger);
-    private readonly DiskInspections _inspections = new(services.Options.Time);
 
     public async Task<VolumeDirectory?> FindAsync(string name, CancellationToken ct) =>
         await SendAsync(HttpMethod.Get, PathOf(name), null, ct) switch
@@ -65,8 +64,13 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         List<BindSource> found = [];
         foreach (string path in paths)
         {
-            BindSource? inspected = isVisible ? await _inspections.RunAsync(path, () => InspectPath(path), ct) : null;
+            BindSource? inspected = isVisible ? await services.Disks.RunAsync(path, () => InspectPath(path), ct) : null;
             found.Add(inspected ?? new() { Path = path });
+        }
+        if (found.Exists(static source => source.HasData))
+        {
+            Dictionary<string, string> writers = await ForeignWritersAsync(new(), ct);
+            found.ForEach(source => source.ForeignWriter = writers.GetValueOrDefault(source.Path, ""));
         }
         return found;
     }
@@ -138,7 +142,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
 
     private async Task<DiskVolume> InspectAsync(EngineVolume volume, Dictionary<string, string> writers, CancellationToken ct)
     {
-        DiskVolume disk = await _inspections.RunAsync(volume.Name, volume.Inspect, ct)
+        DiskVolume disk = await services.Disks.RunAsync(volume.Name, volume.Inspect, ct)
             ?? new() { Name = volume.Name, Exists = true, HasData = true, Error = "its file system does not respond" };
         disk.ForeignWriter = writers.GetValueOrDefault(volume.Name, "");
         if (_sizes.Of(volume.DataDirectory) is { } size)
@@ -177,16 +181,16 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         return container;
     }
 
-    // For each volume, the name of a running container that writes to it, and is not a task of this node.
+    // For each volume and bound path, the name of a running container that writes to it, and is not a task of this node.
     private async Task<Dictionary<string, string>> ForeignWritersAsync(ContainersListParameters which, CancellationToken ct)
     {
         Dictionary<string, string> writers = [];
         foreach (ContainerListResponse container in (await ListAsync(which, ct)).Where(c => !IsOwn(c)))
         {
             string name = string.Concat((container.Names?.FirstOrDefault()?.TrimStart('/') ?? container.ID).Take(MaxNameChars));
-            foreach (MountPoint mount in (container.Mounts ?? []).Where(static m => m is { RW: true, Name.Length: > 0 }))
+            foreach (MountPoint mount in (container.Mounts ?? []).Where(static m => m.RW))
             {
-                writers[mount.Name!] = name;
+                writers[mount.Name is { Length: > 0 } volume ? volume : mount.Source?.TrimEnd('/') ?? ""] = name;
             }
         }
         return writers;

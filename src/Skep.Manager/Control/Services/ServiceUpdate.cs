@@ -49,7 +49,10 @@ internal static class ServiceUpdate
             return service;
         }
         ServiceSpec spec = ServiceDefaults.WithLabels(request.Spec, stored.Spec);
-        service.PreviousSpec = DataLabels.CopyTo(service.Spec, spec);
+
+        // Until a task has started on another node, a rollback returns to the one that has the directory.
+        bool isPinned = HostBinds.NodeOf(service.Spec) is not null;
+        service.PreviousSpec = DataLabels.Copy(isPinned ? [SkepLabels.ImageVolumes] : DataLabels.All, spec, service.Spec);
         service.PreviousSpecVersion = service.SpecVersion;
         service.Spec = spec;
         service.SpecVersion = specVersion;

@@ -26,7 +26,7 @@ internal static class VolumeHandover
             return;
         }
         PlannedTask? successor = wanted.FindLast(t => VolumeHolds.IsSuccessor(t.Task)
-            && !ImageVolumes.AreMissingIn(t.Task, plan.Service.Spec)
+            && !ImageVolumes.DifferIn(t.Task, plan.Service.Spec)
             && (hold.SuccessorNodeId.Length == 0 || t.Task.NodeId == hold.SuccessorNodeId));
         if (successor is null && (wanted.Find(Handover.HasStarted) ?? wanted.LastOrDefault()) is { } old)
         {

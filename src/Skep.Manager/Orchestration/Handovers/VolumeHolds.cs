@@ -50,7 +50,7 @@ internal static class VolumeHolds
         {
             return false;
         }
-        return ImageVolumes.AreMissingIn(task, spec)
+        return ImageVolumes.DifferIn(task, spec)
             || (isAssigned && task.Observed() <= TaskState.Ready && HostBinds.NodeOf(spec) is { } nodeId && nodeId != task.NodeId);
     }
 

@@ -12,9 +12,11 @@ namespace Skep.Manager.Orchestration;
 /// <param name="Error">Why the schedule cannot be evaluated, as when this manager lacks the time zone; usually empty.</param>
 internal sealed record Timetable(Timestamp HandledUntil, Timestamp? NextAt, string Error)
 {
-    // After a smaller step back of the clock no time is repeated. A larger one corrects a wrong clock, as in cron:
-    // waiting for that clock's time could take years.
-    private static readonly TimeSpan ClockCorrection = TimeSpan.FromHours(3);
+    /// <summary>
+    /// After a smaller step back of the clock no time is repeated. A larger one corrects a wrong clock, as in cron:
+    /// waiting for that clock's time could take years.
+    /// </summary>
+    public static readonly TimeSpan ClockCorrection = TimeSpan.FromHours(3);
 
     public static Timetable Of(string schedule, string timeZone, DateTimeOffset handledUntil, DateTimeOffset now)
     {

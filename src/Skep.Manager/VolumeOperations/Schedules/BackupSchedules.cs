@@ -93,7 +93,7 @@ internal static class BackupSchedules
     public static List<StoredBackupSchedule> CorrectedForClock(IStoreLists view, DateTimeOffset now)
     {
         List<StoredBackupSchedule> corrected =
-            [.. Kind.All(view).Select(static found => found.Value).Where(stored => Timetable.WasClockAhead(HandledUntil(stored), now))];
+            [.. Kind.All(view).Select(static found => found.Value).Where(stored => WasClockAhead(stored, now))];
         corrected.ForEach(stored => stored.Schedule.Error = Restart(stored, now) ?? stored.Schedule.Error);
         return corrected;
     }
@@ -160,9 +160,18 @@ internal static class BackupSchedules
     public static void Put(WriteTransaction tx, StoredBackupSchedule stored) =>
         Kind.Put(tx, StoredVolumes.KeyOf(stored.Schedule.Volume), stored);
 
-    // Earlier releases store only the next time. The moment before it leads to the same one.
-    private static DateTimeOffset HandledUntil(StoredBackupSchedule stored) =>
-        stored.HandledUntil?.ToDateTimeOffset() ?? stored.Schedule.NextAt.ToDateTimeOffset().AddTicks(-1);
+    private static bool WasClockAhead(StoredBackupSchedule stored, DateTimeOffset now)
+    {
+        if (stored.HandledUntil is { } handledUntil)
+        {
+            return Timetable.WasClockAhead(handledUntil.ToDateTimeOffset(), now);
+        }
+
+        // Earlier releases store only the next time. With a correct clock, it is never later than this.
+        DateTimeOffset limit = now + Timetable.ClockCorrection;
+        Timestamp? latest = Timetable.Of(stored.Schedule.Schedule, stored.Schedule.TimeZone, handledUntil: limit, limit).NextAt;
+        return latest is not null && latest < stored.Schedule.NextAt;
+    }
 
     // Marks all times up to now as handled. Returns why the next one is unknown, or null.
     private static string? Advance(StoredBackupSchedule stored, DateTimeOffset now)

@@ -35,13 +35,14 @@ public sealed class A_volume_whose_data_is_gone : CheckedCluster
     }
 
     [Fact]
-    public void Is_neither_backed_up_nor_moved()
+    public void Is_neither_backed_up_nor_moved_but_its_snapshots_are_listed()
     {
         RebootWithoutDisk("n1");
         Run(2);
 
         Assert.StartsWith(Missing, Refused(Backup));
         Assert.StartsWith(Missing, Refused(() => Move()));
+        Assert.Single(Request(static (api, call) => api.ListSnapshots(new() { Volume = Data, Repository = Repository }, call)).Snapshots);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Incidents;
 using Skep.Manager.Recovery;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Manager.VolumeOperations;
@@ -245,6 +246,37 @@ public sealed class Backups_and_restores : OperationCluster
         Run(1);
 
         Assert.Equal(first, Assert.Single(Cluster.Store.Read(BackupSchedules.All)).NextAt.ToDateTimeOffset());
+    }
+
+    [Fact]
+    public void Stay_overdue_after_an_upgrade()
+    {
+        StartDatabase();
+        Schedule("@daily");
+        Cluster.Write(tx =>
+        {
+            StoredBackupSchedule stored = BackupSchedules.Find(tx, "data")!.Clone();
+            (stored.HandledUntil, stored.Schedule.OverdueAt) = (null, new());
+            BackupSchedules.Put(tx, stored);
+        });
+
+        ChangeLeader();
+        Run(1);
+
+        Assert.Contains("is overdue", Assert.Single(Problems), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Of_a_volume_that_no_service_uses_any_more_open_an_incident()
+    {
+        StartDatabase();
+        Schedule("@daily");
+        Assert.Empty(Problems);
+
+        Remove();
+
+        Assert.Contains("protects a volume that no service uses", Assert.Single(Problems), StringComparison.Ordinal);
+        Assert.Single(ClusterFindings.OfBackups(Cluster.Store.Read(BackupSchedules.WithGaps), Cluster.Now));
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Control;
 using Skep.Manager.Volumes;
 using Skep.V1;
 
@@ -73,13 +74,26 @@ public abstract class AgentCluster : CheckedCluster
 
     protected string IdOf(string service) => Cluster.Store.Read(view => view.ByName<Service>($"shop_{service}"))!.Id;
 
+    protected string NodeOfTask(string service) => Cluster.Running(IdOf(service))[0].NodeId;
+
+    protected void Change(string name, Action<ServiceSpec> change)
+    {
+        Service service = Cluster.Service(IdOf(name));
+        UpdateServiceRequest request = new() { ServiceId = service.Id, ServiceVersion = service.Meta.Version, Spec = service.Spec.Clone() };
+        change(request.Spec);
+        Cluster.Write(tx => Assert.NotNull(new Admission(tx, new(), new()).UpdateService(request)));
+    }
+
     protected string AdviceFor(string service) =>
         string.Join('\n', Why($"shop_{service}").Reasons.Select(static reason => $"{reason.Summary}. {reason.Mend}"));
 
     private protected override BindSearch FindDirectories(List<Node> nodes, IEnumerable<string> paths)
     {
-        List<Node> asked = nodes.FindAll(node => Agents[node.Id].IsConnected);
-        return new(asked.FindAll(node => paths.Any(path => Agents[node.Id].Engine.InspectPath(path).HasData)), asked.Count == nodes.Count);
+        IEnumerable<BindHolder> found =
+            from node in nodes
+            where Agents[node.Id].IsConnected
+            select new BindHolder(node, [.. paths.Select(Agents[node.Id].Engine.InspectPath)]);
+        return new([.. found], Silent: nodes.FindAll(node => !Agents[node.Id].IsConnected), Unchecked: []);
     }
 
     protected override void Write()

@@ -26,6 +26,9 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
 
     public IEnumerable<SimulatedContainer> Running => Containers.Values.Where(static container => container.IsRunning);
 
+    /// <summary>A container that is not a task, and binds all directories.</summary>
+    public string ForeignWriter { get; set; } = "";
+
     public IVolumeDirectories Volumes => this;
 
     public void NoteChange() => _onChange?.Invoke();
@@ -34,7 +37,7 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
     public void KillAll() => Running.ToList().ForEach(static container => container.Exit(code: 137));
 
     public BindSource InspectPath(string path) => disks.Data.TryGetValue((node, path), out long writes)
-        ? new() { Path = path, Kind = BindSource.Types.Kind.Directory, HasData = writes > 0, Inode = 1 }
+        ? new() { Path = path, Kind = BindSource.Types.Kind.Directory, HasData = writes > 0, Inode = 1, ForeignWriter = ForeignWriter }
         : new() { Path = path, Kind = BindSource.Types.Kind.Missing };
 
     public bool Handles(SwarmTask task) => true;

@@ -1,0 +1,39 @@
+using Docker.Swarmkit.V1;
+
+namespace Skep.Specs;
+
+/// <summary>
+/// Where a service's tasks write: named volumes by their names, and directories of the node by their absolute paths. One
+/// directory may be reached through a bind, a bind of its parent, or a volume whose option <c>device</c> names it. Pure.
+/// </summary>
+public static class WrittenData
+{
+    /// <summary>The data of a spec, each with its path in the task. Binds count only with one replica.</summary>
+    public static IEnumerable<(string Data, string Target)> Of(ServiceSpec? spec) =>
+        NamedVolumes.WrittenBy(spec).Concat(spec?.Replicated is { Replicas: 1 } ? DirectoriesOf(spec.Task) : []);
+
+    public static IEnumerable<(string Data, string Target)> Of(SwarmTask task) =>
+        NamedVolumes.WrittenBy(task).Concat(DirectoriesOf(task.Spec));
+
+    public static bool IsDirectory(string data) => data.StartsWith('/');
+
+    /// <summary>Whether two are the same, or one directory contains the other.</summary>
+    public static bool Overlap(string a, string b) => a == b || ImageVolumes.IsInside(a, b) || ImageVolumes.IsInside(b, a);
+
+    /// <summary>For example "volume pgdata" or "directory /srv/data".</summary>
+    public static string Describe(string data) => $"{(IsDirectory(data) ? "directory" : "volume")} {data}";
+
+    private static IEnumerable<(string Data, string Target)> DirectoriesOf(TaskSpec? spec)
+    {
+        IEnumerable<(string Path, string Target)> devices =
+            from mount in spec?.Container?.Mounts ?? []
+            where NamedVolumes.IsLocal(mount) && !mount.Readonly
+            let device = mount.VolumeOptions?.DriverConfig?.Options.GetValueOrDefault("device")
+            where device is ['/', _, ..]
+            select (device, mount.Target);
+        return HostBinds.WrittenBy(spec).Concat(devices).Select(static mount => (Normalize(mount.Path), mount.Target));
+    }
+
+    private static string Normalize(string path) =>
+        "/" + string.Join('/', path.Split('/', StringSplitOptions.RemoveEmptyEntries).Where(static name => name != "."));
+}

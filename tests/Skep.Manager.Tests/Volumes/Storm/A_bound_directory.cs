@@ -1,0 +1,168 @@
+using Docker.Swarmkit.V1;
+using Skep.Manager.Tests.Stacks;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.V1;
+
+namespace Skep.Manager.Tests.Volumes;
+
+[Collection<WithRealAgents>]
+public sealed class A_bound_directory : AgentCluster
+{
+    private readonly StormStack _file = new();
+
+    [Fact]
+    public Task A_bind_waits_for_a_choice_among_several_nodes_with_data() => RunAsync(() =>
+    {
+        Disks.Data[("n2", StormStack.Directory)] = 3;
+        Disks.Data[("n3", StormStack.Directory)] = Acknowledged[StormStack.FilesPath] = 7;
+
+        StartDeployment(_file.WithBind);
+        Run(5);
+
+        Assert.Matches(@"several nodes have data in /srv/files: n2 \(n2\), n3 \(n3\)\. .*skep.bind-node=NODE_ID", AdviceFor("uploads"));
+        Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n3");
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_bind_is_not_adopted_while_another_container_writes_to_it() => RunAsync(() =>
+    {
+        Disks.Data[("n3", StormStack.Directory)] = Acknowledged[StormStack.FilesPath] = 7;
+        Agents["n3"].Engine.ForeignWriter = "shop-uploads-1";
+
+        StartDeployment(_file.WithBind);
+        Run(5);
+        Assert.Empty(Containers);
+        Assert.Contains("container shop-uploads-1 on node n3, which is not a task", AdviceFor("uploads"), StringComparison.Ordinal);
+
+        Agents["n3"].Engine.ForeignWriter = "";
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_shared_bind_does_not_lead_a_service_away_from_its_own_data() => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string other = Nodes.First(node => node != NodeOfTask("uploads"));
+        Disks.Data[(other, "/srv/index")] = 7;
+        StackService indexer = (_file with { Uploads = "indexer" }).WithBind.With(static spec =>
+            spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Bind, Source = "/srv/index", Target = "/index" }));
+
+        StartDeployment([_file.WithBind, indexer]);
+        Run(5);
+
+        Assert.Contains("several nodes have data", AdviceFor("indexer"), StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData("/srv/files/", false)]
+    [InlineData("/srv//files/./inner", false)]
+    [InlineData("/srv", false)]
+    [InlineData("/srv/files", true)]
+    public Task A_renamed_service_is_recognized_however_it_reaches_the_directory(string path, bool isDevice) => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        Mount mount = isDevice ? VolumeMount("files") : new() { Type = Mount.Types.Type.Bind, Source = path, Target = "/other" };
+        mount.VolumeOptions = isDevice ? new() { DriverConfig = new() { Options = { ["o"] = "bind", ["device"] = path } } } : null;
+
+        StackPlan plan = StartDeployment(Shop.Service("renamed").With(spec => spec.Task.Container.Mounts.Add(mount))).Plan;
+
+        Assert.Contains(plan.AllErrors(), static error => error.Contains("still writes to directory /srv", StringComparison.Ordinal));
+    });
+
+    [Fact]
+    public Task The_same_server_on_the_same_bind_in_another_stack_gets_a_warning() => RunAsync(() =>
+    {
+        ServiceSpec earlier = _file.WithBind.Spec;
+        earlier.Annotations = new() { Name = "old_uploads" };
+        Cluster.Write(tx => tx.Create(new Service { Id = "old", Spec = earlier, SpecVersion = new() }));
+
+        SpecProblem warning = Assert.Single(StartDeployment(_file.WithBind).Plan.Of("uploads").Warnings);
+
+        Assert.StartsWith("service old_uploads already writes to directory /srv/files", warning.Message, StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_rollback_returns_to_the_earlier_node_only_if_no_task_has_started_on_the_new_one(bool starts) => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string home = NodeOfTask("uploads");
+        string target = Nodes.First(node => node != home);
+        Change("uploads", static spec => spec.Replicated.Replicas = 0);
+        RunUntil(() => !Containers.Any());
+        Disks.Data[(target, StormStack.Directory)] = Acknowledged[StormStack.FilesPath];
+
+        Change("uploads", spec =>
+        {
+            (spec.Replicated.Replicas, spec.Task.Container.Image) = (1, starts ? "uploads:1" : "missing");
+            spec.Annotations.Labels[SkepLabels.BindNode.Name] = target;
+        });
+        Run(5);
+        Cluster.RollBack(IdOf("uploads"));
+
+        Assert.Equal(starts ? target : home, HostBinds.NodeOf(Cluster.Service(IdOf("uploads")).Spec));
+    });
+
+    [Fact]
+    public Task A_running_task_that_was_never_checked_gets_the_hint_to_pin_it() => RunAsync(() =>
+    {
+        Array.ForEach(Nodes, node => Disks.Data[(node, StormStack.Directory)] = 0);
+        Cluster.Write(tx => tx.Create(new Service { Id = "old", Spec = _file.WithBind.Spec, SpecVersion = new() }));
+        RunUntil(() => Containers.Any());
+        Cluster.Write(static tx => ServiceData.Stored.Put(tx, "old", new()));
+
+        Run(3);
+
+        Assert.Contains("its next task may start on another", AdviceFor("uploads"), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_job_does_not_run_again_because_its_file_is_translated_with_new_labels() => RunAsync(() =>
+    {
+        StartDeployment(Shop.Job("migrate"));
+        Run(1);
+
+        StackService translated = Shop.Job("migrate").With(static spec => spec.Annotations.Labels[SkepLabels.BindCreate.Name] = "/srv/x");
+
+        Assert.Equal(PlannedObject.Types.Action.None, StartDeployment(translated).Plan.Objects.Single().Action);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_bind_does_not_start_empty_while_a_node_that_may_have_it_is_down(bool existsEverywhere) => RunAsync(() =>
+    {
+        Array.ForEach(existsEverywhere ? Nodes : [], node => Disks.Data[(node, StormStack.Directory)] = 0);
+        Disks.Data[("n3", StormStack.Directory)] = Acknowledged[StormStack.FilesPath] = 7;
+        Agents["n3"].Disconnect();
+        Cluster.Set("n3", NodeStatus.Types.State.Down);
+
+        StartDeployment(_file.WithBind);
+        Run(5);
+        Assert.Empty(Containers);
+        Assert.Contains("but may have on n3. To start empty", AdviceFor("uploads"), StringComparison.Ordinal);
+
+        Cluster.Set("n3", NodeStatus.Types.State.Ready);
+        Agents["n3"].Connect();
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_bind_that_has_vanished_starts_over_only_on_request() => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string home = NodeOfTask("uploads");
+        Agents[home].Engine.KillAll();
+        _ = Disks.Unmount((home, StormStack.Directory));
+        Run(10);
+
+        Assert.Matches($"directory /srv/files is missing on node {home}.*skep.bind-node=any", Assert.Single(Problems));
+        Acknowledged[StormStack.FilesPath] = 0;
+        Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = SkepLabels.AnyNode);
+        RunUntilWritten(StormStack.FilesPath);
+        Assert.Empty(Problems);
+    });
+}

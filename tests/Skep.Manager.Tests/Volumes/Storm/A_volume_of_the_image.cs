@@ -1,0 +1,142 @@
+using Docker.Swarmkit.V1;
+using Skep.Manager.Orchestration.Revisions;
+using Skep.Manager.Tests.Stacks;
+using Skep.Scheduling;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.V1;
+using UpdateOrder = Docker.Swarmkit.V1.UpdateConfig.Types.UpdateOrder;
+
+namespace Skep.Manager.Tests.Volumes;
+
+[Collection<WithRealAgents>]
+public sealed class A_volume_of_the_image : AgentCluster
+{
+    private const string Cache = SimulatedContainer.ImagePath;
+
+    private readonly StormStack _file = new();
+
+    [Fact]
+    public Task An_unwritten_volume_of_the_image_pins_nothing() => RunAsync(() =>
+    {
+        SavesAtStop = true;
+        Deploy(_file.Cache);
+        string lost = NodeOfTask("cache");
+
+        Agents[lost].Engine.KillAll();
+        Agents[lost].Disconnect();
+        Cluster.Set(lost, NodeStatus.Types.State.Down);
+
+        RunUntil(() => Containers.Any());
+        Assert.DoesNotContain(Cache, AdviceFor("cache"), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_written_one_pins_the_service_without_a_restart_or_a_revision_until_it_is_declared_a_cache() => RunAsync(() =>
+    {
+        Deploy(_file.Cache);
+        Run(5);
+        string home = NodeOfTask("cache");
+        Assert.Single(Cluster.Tasks(IdOf("cache")));
+        Assert.True(Cluster.Store.Read(view =>
+            ServiceRevisions.IsUpToDate(view, Cluster.Service(IdOf("cache")), ServiceRevisions.Stored.Find(view, IdOf("cache"))!)));
+        Assert.Equal(PlannedObject.Types.Action.None, StartDeployment(_file.Cache).Plan.Objects.Single().Action);
+        Assert.Matches($"written to {Cache}, .* stays on node {home} .*skep.volumes=per-node", AdviceFor("cache"));
+
+        Cluster.Drain(home);
+        Run(10);
+        Assert.Empty(Containers);
+
+        Acknowledged[Cache] = 0;
+        Deploy(_file.Cache.With(static spec => spec.Annotations.Labels[SkepLabels.Volumes.Name] = SkepLabels.PerNode));
+        RunUntilWritten(Cache);
+    });
+
+    [Fact]
+    public Task Further_replicas_get_volumes_of_their_own() => RunAsync(() =>
+    {
+        Deploy(_file.Cache);
+        Run(5);
+        Service service = Cluster.Service(IdOf("cache")).Clone();
+        service.Spec.Replicated.Replicas = 3;
+
+        Assert.Single(LocalVolumes.TiedTo(service, LocalVolumes.NextTask(service, slot: 1)));
+        Assert.Empty(LocalVolumes.MountedBy(LocalVolumes.NextTask(service, slot: 2)));
+    });
+
+    [Fact]
+    public Task The_slot_that_remains_after_scaling_down_keeps_it_alone() => RunAsync(() =>
+    {
+        Deploy(_file.Cache);
+        Run(5);
+        KeptVolume kept = Assert.Single(ImageVolumes.Of(Cluster.Service(IdOf("cache")).Spec));
+        Cluster.Write(tx => ServiceData.SetLabel(tx, tx.Get<Service>(IdOf("cache"))!, SkepLabels.ImageVolumes, $"{kept with { Slot = 2 }}"));
+
+        Agents[NodeOfTask("cache")].Engine.KillAll();
+        RunUntilWritten(Cache);
+
+        Assert.Equal([kept], ImageVolumes.Of(Cluster.Service(IdOf("cache")).Spec));
+    });
+
+    [Fact]
+    public Task Start_first_gets_a_warning_for_it_and_for_a_bind() => RunAsync(() =>
+    {
+        StackService[] services = [_file.Cache, _file.WithBind];
+        Deploy(services);
+        Run(5);
+
+        StackPlan plan = StartDeployment(
+            [.. services.Select(static s => s.With(static spec => spec.Update = new() { Order = UpdateOrder.StartFirst }))]).Plan;
+
+        Assert.Contains(plan.Of("cache").Warnings, static w => w.Message.Contains("write to directory /cache", StringComparison.Ordinal));
+        Assert.Contains(plan.Of("uploads").Warnings, static w => w.Message.Contains("/srv/files at the same", StringComparison.Ordinal));
+    });
+
+    [Fact]
+    public Task A_label_that_an_earlier_release_has_stored_mounts_no_foreign_volume() => RunAsync(() =>
+    {
+        ServiceSpec spec = Shop.Service("thief").Spec;
+        spec.Annotations.Labels[SkepLabels.ImageVolumes.Name] = $"1:{new string('a', 64)}:/stolen";
+        Cluster.Write(tx => tx.Create(new Service { Id = "old", Spec = spec, SpecVersion = new() }));
+
+        Run(5);
+
+        Assert.Empty(Containers);
+        Assert.Contains("which the service has not written", AdviceFor("thief"), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_client_cannot_name_the_volumes_that_a_service_keeps() => RunAsync(() =>
+    {
+        string foreign = $"1:{new string('a', 64)}:/stolen";
+
+        Deploy(Shop.Service("thief").With(spec => spec.Annotations.Labels[SkepLabels.ImageVolumes.Name] = foreign));
+
+        Assert.Empty(Assert.Single(Containers).Mounts);
+    });
+
+    [Fact]
+    public Task A_service_from_an_earlier_release_gets_a_warning_whose_advice_keeps_its_data() => RunAsync(() =>
+    {
+        // Its volume lies inside the named one, as that of a database that is mounted one level too high.
+        StackService service = StormStack.WithVolume("cache", "cache:1", 1).With(static s => s.Task.Container.Mounts[0].Target = "/");
+        Cluster.Write(tx => tx.Create(new Service { Id = "old", Spec = service.Spec, SpecVersion = new() }));
+        Run(8);
+
+        Assert.Contains($"writes to {Cache}, a volume of its image that is deleted", AdviceFor("cache"), StringComparison.Ordinal);
+        Assert.Contains("--force --label-add skep.image-volumes=keep", AdviceFor("cache"), StringComparison.Ordinal);
+        Assert.Contains("is deleted when its task stops", Refused(Backup), StringComparison.Ordinal);
+
+        Change("cache", static spec =>
+        {
+            spec.Task.ForceUpdate++;
+            spec.Annotations.Labels[SkepLabels.ImageVolumes.Name] = SkepLabels.Keep;
+        });
+        Run(8);
+
+        RunUntilWritten(Cache);
+        VolumeOperation backup = Backup();
+        Assert.Empty(Finish(backup));
+        Assert.Contains($"lacks the files in {Cache}", Assert.Single(Ended(backup)!.Warnings), StringComparison.Ordinal);
+    });
+}

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -35,6 +36,14 @@ internal static class ServiceData
         changed.PreviousSpec?.Annotations.Labels[label.Name] = value;
         tx.Update(changed);
     }
+
+    /// <summary>
+    /// Whether a task has started without volumes that its service had kept already. Only a leader of an earlier release
+    /// lets that happen. What the task has written since is the newer data.
+    /// </summary>
+    public static bool HasStartedWithoutKept(IStoreView view, SwarmTask task) => task.Observed() >= TaskState.Running
+        && Stored.Find(view, task.ServiceId)?.KeptAt is { } keptAt && task.Meta?.CreatedAt > keptAt
+        && task.Spec.Container?.Mounts.Any(ImageVolumes.IsOne) == false;
 
     /// <summary>The paths of the image whose data is deleted with each task.</summary>
     public static List<string> UnkeptPaths(IStoreView view, Service service)

@@ -177,7 +177,11 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         try
         {
             VolumeInstructions instructions = await SendAsync();
-            bool hasChanged = instructions.CreatePaths.Count(TryCreate) > 0;
+            bool hasChanged = false;
+            foreach (string path in instructions.CreatePaths)
+            {
+                hasChanged |= TryCreate(path);
+            }
             foreach (VolumeMark mark in instructions.Marks)
             {
                 hasChanged |= await TryMarkAsync(mark, ct);

@@ -16,6 +16,11 @@ public sealed partial class NodeDispatcher
     /// <exception cref="RpcException">The caller is a clone.</exception>
     private async Task RefuseCloneAsync(string nodeId, NodeDescription? description, string? address, CancellationToken ct)
     {
+        // The copy loses its session to the original, and is refused when it registers again.
+        if (Store.Read(view => ClonedNodes.IsOriginal(view, nodeId, description)))
+        {
+            return;
+        }
         long? before = null;
         while (Store.Read(view => view.Get<Node>(nodeId)) is { } node && ClonedNodes.IsOtherBoot(node, description))
         {

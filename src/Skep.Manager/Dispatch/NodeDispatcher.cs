@@ -129,7 +129,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
         // From here on, the node counts as alive. Otherwise, the end of its previous session could mark it as down after it was marked as
         // ready.
         Sessions.Expect(nodeId, Now);
-        await WriteAsync([tx => StatusChanges.Register(tx, nodeId, description, address)], ct);
+        await WriteAsync([Register], ct);
         NodeSession session = Sessions.Begin(nodeId, Ids.New(), Now);
         if (!IsRunning)
         {
@@ -137,6 +137,12 @@ public sealed partial class NodeDispatcher : ManagerLoop
         }
         LogRegistered(Logger, nodeId);
         return session;
+
+        void Register(WriteTransaction tx)
+        {
+            ClonedNodes.NoteBoot(tx, nodeId, description);
+            StatusChanges.Register(tx, nodeId, description, address);
+        }
     }
 
     protected override async Task RunAsync(CancellationToken ct)

@@ -39,8 +39,8 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapsh
     public static string? WhyRefused(VolumeTakeover takeover, bool prunes)
     {
         string name = UserText.Short(takeover.PredecessorName);
-        string conflict =
-            $"service {name} has left the file, but still writes to {WrittenData.Describe(takeover.Volume)}, and two writers can corrupt it";
+        string data = WrittenData.Describe(takeover.Volume);
+        string conflict = $"service {name} has left the file, but still writes to {data}, and two writers can corrupt it";
         if (takeover.Predecessor.Spec.Replicated is null)
         {
             return $"{conflict}: remove it first with swarmctl service rm {name}";

@@ -94,7 +94,8 @@ internal static class ImageVolumeAdoption
     // The orchestrator replaces the service's other tasks, which lack the mounts.
     private static void Keep(WriteTransaction tx, Service service, SwarmTask task, Node node, List<ImageVolume> written, Timestamp now)
     {
-        List<KeptVolume> kept = [.. SkepLabels.Of(service).KeptVolumes];
+        bool isNewer = ServiceData.HasStartedWithoutKept(tx, task);
+        List<KeptVolume> kept = isNewer ? [] : [.. SkepLabels.Of(service).KeptVolumes];
         int known = kept.Count;
         foreach (ImageVolume volume in written.Where(volume => StoredVolumes.Find(tx, volume.Name) is null))
         {
@@ -111,7 +112,11 @@ internal static class ImageVolumeAdoption
             return;
         }
         SetLabel(tx, service, kept);
-        ServiceData.Change(tx, service, found => found.KeptVolumes.Add(kept.Skip(known).Select(static volume => volume.Name)));
+        ServiceData.Change(tx, service, found =>
+        {
+            found.KeptVolumes.Add(kept.Skip(known).Select(static volume => volume.Name));
+            found.KeptAt = now;
+        });
 
         // Its container has exactly these volumes, so the task keeps running.
         SwarmTask changed = task.SharingCopy();

@@ -34,13 +34,26 @@ internal static class VolumeRelease
         }
         if (target is not null)
         {
-            volume = volume.TieAll(pinned?.Services ?? volume.Copies.SelectMany(static copy => copy.Services), target, now).Clone();
-            StoredVolumeCopy copy = volume.CopyOn(target.Id)
-                ?? throw Refusal.Precondition($"volume {volume.Name} is in use on too many nodes; release one of its copies first");
-            volume.Renew(copy, pinned?.Identity?.Id ?? found?.Identity?.Id ?? Ids.New(), now, after: found?.Identity?.Generation ?? 0);
+            volume = PinTo(target, volume, pinned, found, now);
         }
         volume = new(volume) { Hold = null };
         StoredVolumes.PutAndSuspendIfEmpty(tx, volume, "the volume was released");
+        return volume;
+    }
+
+    private static StoredVolume PinTo(Node target, StoredVolume before, StoredVolumeCopy? pinned, DiskVolume? found, Timestamp now)
+    {
+        StoredVolume volume = before.TieAll(pinned?.Services ?? before.Copies.SelectMany(static c => c.Services), target, now).Clone();
+        StoredVolumeCopy copy = volume.CopyOn(target.Id)
+            ?? throw Refusal.Precondition($"volume {volume.Name} is in use on too many nodes; release one of its copies first");
+
+        // A machine has rejoined, and nothing has told the user that its copy is outdated. A second request accepts it.
+        if (found?.Identity is { IsSuperseded: true } && before.CopyOn(target.Id) is null)
+        {
+            copy.IsRestored = true;
+            return new CopyReview(target, found).Apply(volume, hasTaskStarted: false, found.Identity.Id, now);
+        }
+        volume.Renew(copy, pinned?.Identity?.Id ?? found?.Identity?.Id ?? Ids.New(), now, after: found?.Identity?.Generation ?? 0);
         return volume;
     }
 

@@ -121,7 +121,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         Routes?.AddProblemsTo(status);
         status.AlertProblems.Add(AlertProblems());
         status.VolumeProblems.Add(store.Read(view => VolumeProblems.Of(view, time.GetUtcNow())));
-        status.CloneProblems.Add(store.Read(view => Dispatch.ClonedNodes.ProblemsOf(view, time.GetUtcNow())));
+        status.CloneProblems.Add(store.Read(view => ClonedNodes.ProblemsOf(view, time.GetUtcNow())));
         if (Images is not null)
         {
             status.ImageProblems.Add(request.OnlyCounts ? Images.LastProblems : await Images.ProblemsAsync(context.CancellationToken));

@@ -59,7 +59,7 @@ internal static class ImportCommand
     {
         var pipe = new Pipe(new(pauseWriterThreshold: 4 << 20, resumeWriterThreshold: 2 << 20, minimumSegmentSize: 64 << 10));
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task writing = Task.Run(() => Write(source, pipe.Writer, ending.Token), CancellationToken.None);
+        var writing = Task.Run(() => Write(source, pipe.Writer, ending.Token), CancellationToken.None);
         try
         {
             await new VolumeTransfer(s, operation).UploadAsync(pipe.Reader.AsStream(), ct);

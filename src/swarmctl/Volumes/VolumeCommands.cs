@@ -145,6 +145,10 @@ internal static class VolumeCommands
         };
         LocalVolume volume = await CallAsync(s, c => c.ReleaseAsync(request, cancellationToken: ct));
         s.Output.WriteLine(s.Json ? JsonText.Of(volume) : volume.Name);
+        if (request.To.Length > 0 && volume.Copies.FirstOrDefault(static c => c is { Released: false, Fault.Length: > 0 }) is { } faulty)
+        {
+            s.Around.Warn($"the copy on node {faulty.NodeName} is {faulty.Fault}, so no task starts on it; see swarmctl cluster status");
+        }
         foreach (LocalVolumeCopy copy in volume.Copies.Where(static c => c is { Released: true, NodeState: not "removed" }))
         {
             s.Around.Warn(

@@ -1,7 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
-using Skep.Manager.Dispatch;
 using Skep.Manager.Incidents;
 using Skep.Manager.Tests.Support;
 
@@ -42,9 +41,29 @@ public sealed class A_second_machine_with_a_nodes_identity
         await f.HeartbeatAsync("n1", session);
         f.Pass(12);
 
-        Assert.NotEqual(session, (await rebooted.Messages.NextAsync(f.Time, "registration")).SessionId);
+        Assert.NotEqual(session, (await rebooted.FirstAsync("registration")).SessionId);
         Assert.Equal("10.0.0.8", f.Node("n1").Status.Addr);
         Assert.Empty(f.Store.Read(view => ClonedNodes.Recent(view, f.Time.GetUtcNow())));
+    }
+
+    [Fact]
+    public async Task That_has_started_during_a_partition_is_refused_when_the_first_returns()
+    {
+        await using DispatchFixture f = await DispatchFixture.StartedAsync("n1");
+        await f.OpenSession("n1", From("boot-1")).FirstAsync("registration");
+        f.Pass(12);
+        OpenStream<SessionMessage> copy = f.OpenSession("n1", From("boot-2", "db-copy"), OtherAddress);
+        await copy.FirstAsync("the copy's registration");
+
+        string session = (await f.OpenSession("n1", From("boot-1")).FirstAsync("the original's return")).SessionId;
+
+        await copy.EndAsync("the end of the copy's session");
+        OpenStream<SessionMessage> again = f.OpenSession("n1", From("boot-2", "db-copy"), OtherAddress);
+        await f.HeartbeatAsync("n1", session);
+        await f.HeartbeatAsync("n1", session);
+        f.Pass(1);
+        Assert.Equal(StatusCode.AlreadyExists, (await again.EndAsync("the refusal")).StatusCode);
+        Assert.Equal("db-1", f.Node("n1").Description.Hostname);
     }
 
     [Fact]

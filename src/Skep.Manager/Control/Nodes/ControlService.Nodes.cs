@@ -91,6 +91,7 @@ public sealed partial class ControlService
                 tx.Remove<Node>(node.Id);
                 StoredMoves.Drains.Remove(tx, node.Id);
                 StoredVolumes.Inventories.Remove(tx, node.Id);
+                ClonedNodes.Forget(tx, node.Id);
             },
             context);
         await _store.BatchAsync(orphans.Skip(OrphansInOneTransaction), Orphan);

@@ -50,7 +50,7 @@ internal static class VolumeHolds
         {
             return false;
         }
-        return ImageVolumes.DifferIn(task, spec)
+        return (ImageVolumes.DifferIn(task, spec) && !ServiceData.HasStartedWithoutKept(view, task))
             || (isAssigned && task.Observed() <= TaskState.Ready && HostBinds.NodeOf(spec) is { } nodeId && nodeId != task.NodeId);
     }
 

@@ -46,6 +46,25 @@ public sealed class A_cluster_restored_from_before_a_move : CheckedCluster
     }
 
     [Fact]
+    public async Task Says_that_the_copy_of_a_rejoined_machine_is_outdated_before_it_accepts_it()
+    {
+        RestoreCluster(BackUpAndMove());
+        Cluster.Set("n1", NodeStatus.Types.State.Down);
+        Cluster.Set("n2", NodeStatus.Types.State.Down);
+        (Disks.Data[("n3", Data)], Disks.Identities[("n3", Data)]) = (Disks.Data[("n1", Data)], Disks.Identities[("n1", Data)]);
+
+        LocalVolume pinned = await ReleaseAsync(to: "n3");
+        Run(10);
+
+        Assert.Equal("outdated", pinned.Copies.Single(static copy => !copy.Released).Fault);
+        Assert.Empty(Writers);
+        Assert.StartsWith("node n3 has an outdated copy of volume data, which was superseded by the one on node n2", Problems[0]);
+        Written[Data] = Disks.Data[("n3", Data)];
+        await ReleaseAsync(to: "n3");
+        AssertWritesOn("n3");
+    }
+
+    [Fact]
     public async Task Continues_on_the_newer_copy_if_the_move_had_only_prepared_its_task()
     {
         StartDatabase();

@@ -70,7 +70,8 @@ public sealed class A_volume_of_the_image : AgentCluster
         Deploy(_file.Cache);
         Run(5);
         KeptVolume kept = Assert.Single(ImageVolumes.Of(Cluster.Service(IdOf("cache")).Spec));
-        Cluster.Write(tx => ServiceData.SetLabel(tx, tx.Get<Service>(IdOf("cache"))!, SkepLabels.ImageVolumes, $"{kept with { Slot = 2 }}"));
+        Service service = Cluster.Service(IdOf("cache"));
+        Cluster.Write(tx => ServiceData.SetLabel(tx, service, SkepLabels.ImageVolumes, $"{kept with { Slot = 2 }}"));
 
         Agents[NodeOfTask("cache")].Engine.KillAll();
         RunUntilWritten(Cache);
@@ -103,6 +104,28 @@ public sealed class A_volume_of_the_image : AgentCluster
 
         Assert.Empty(Containers);
         Assert.Contains("which the service has not written", AdviceFor("thief"), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task What_was_written_during_a_downgrade_is_kept_after_the_next_upgrade() => RunAsync(() =>
+    {
+        Deploy(_file.Cache);
+        Run(5);
+        Service service = Cluster.Service(IdOf("cache"));
+        string node = NodeOfTask("cache");
+
+        // The earlier release ignores the label, and its task starts with a new volume.
+        Cluster.Write(tx => ServiceData.SetLabel(tx, service, SkepLabels.Volumes, SkepLabels.PerNode));
+        Agents[node].Engine.KillAll();
+        Acknowledged[Cache] = 0;
+        RunUntilWritten(Cache);
+        string task = Cluster.Running(service.Id)[0].Id;
+        Cluster.Write(tx => tx.Update(new Service(tx.Get<Service>(service.Id)!) { Spec = service.Spec }));
+
+        Run(10);
+        Assert.Equal(task, Cluster.Running(service.Id)[0].Id);
+        Agents[NodeOfTask("cache")].Engine.KillAll();
+        RunUntilWritten(Cache);
     });
 
     [Fact]

@@ -4,14 +4,14 @@ using Skep.Api;
 using Skep.Store;
 using Skep.V1;
 
-namespace Skep.Manager.Dispatch;
+namespace Skep.Manager;
 
 /// <summary>The machines that were refused because they have another node's identity. Pure.</summary>
 internal static class ClonedNodes
 {
     public const string Advice =
-        "The refused swarmd has stopped, with its tasks. If that machine is a copy, delete its state directory and its volumes, and "
-        + "join it again";
+        "The refused swarmd has stopped, with its tasks. Find out which machine has the data that you need. If it is the refused "
+        + "one, stop the other, and follow its log. Otherwise delete its state directory and its volumes, and join it again";
 
     private const int MaxShown = 20;
 
@@ -19,6 +19,31 @@ internal static class ClonedNodes
     private static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
 
     private static StoredKind<StoredClone> Kind { get; } = new("skep.cloned-node.v1", StoredClone.Parser);
+
+    private static StoredKind<StoredEarlierBoot> EarlierBoots { get; } = new("skep.earlier-boot.v1", StoredEarlierBoot.Parser);
+
+    /// <summary>
+    /// Whether a node registers from the boot that its present one has succeeded. No machine returns to an earlier boot, so
+    /// this one is the original, and was only cut off when a copy took its place.
+    /// </summary>
+    public static bool IsOriginal(IStoreView view, string nodeId, NodeDescription? offered) =>
+        BootOf(offered) is { } boot && EarlierBoots.Find(view, nodeId)?.BootId == boot;
+
+    /// <summary>Call it before a registration replaces the node's description.</summary>
+    public static void NoteBoot(WriteTransaction tx, string nodeId, NodeDescription? offered)
+    {
+        Node? node = tx.Get<Node>(nodeId);
+        if (IsOriginal(tx, nodeId, offered))
+        {
+            Forget(tx, nodeId);
+        }
+        else if (IsOtherBoot(node, offered))
+        {
+            EarlierBoots.Put(tx, nodeId, new() { BootId = BootOf(node!.Description) });
+        }
+    }
+
+    public static void Forget(WriteTransaction tx, string nodeId) => EarlierBoots.Remove(tx, nodeId);
 
     /// <summary>Whether a node registers from another boot of a machine than before. Earlier releases do not say.</summary>
     public static bool IsOtherBoot(Node? node, NodeDescription? offered) =>

@@ -42,6 +42,7 @@ public sealed class An_imported_archive : Scratch
     [InlineData("truncate -s 1M holes; tar cSf ARCHIVE --format posix .", "sparse")]
     [InlineData("head -c 5000 /dev/urandom > file; tar c file | head -c 3000 > ARCHIVE", "tar archive")]
     [InlineData("echo > a; echo > b; tar c a b | head -c 1024 > ARCHIVE", "truncated")]
+    [InlineData("echo > a; echo > b; tar cf ARCHIVE a b; dd if=/dev/zero of=ARCHIVE bs=512 seek=2 count=1 conv=notrunc", "corrupt")]
     [InlineData(": > ARCHIVE", "not a tar archive")]
     public void Is_refused_if_it_cannot_be_imported_exactly(string script, string reason)
     {

@@ -128,8 +128,8 @@ internal static class StoredOperations
         operation.EndedAt = now.ToTimestamp();
 
         // Services that were waiting for a new volume's data would start without it.
-        bool blocks =
-            stored is { Restore: not null, IsCommitted: false, Operation.NodeId: "" } && new VolumeTasks(tx, operation).Next.Any();
+        bool blocks = stored is { Restore: not null, IsCommitted: false }
+            && (operation.NodeId.Length == 0 ? new VolumeTasks(tx, operation).Next.Any() : stored.WasBlocked);
         Change(tx, operation, volume =>
         {
             volume.Hold = blocks ? StoredVolumes.Blocked($"{operation.Description} has failed") : null;
@@ -178,8 +178,11 @@ internal static class StoredOperations
     }
 
     // No task may start on a new volume before it has its data, nor while its node may be replacing the data.
-    private static Stage MinStageOf(StoredVolumeOperation stored) =>
-        stored is { IsCommitted: false, Operation: { NodeId: "" } or { ReplacedVolume.Length: > 0 } } ? Stage.Stopped : Stage.Locked;
+    private static Stage MinStageOf(StoredVolumeOperation stored)
+    {
+        bool lacksData = stored.WasBlocked || stored.Operation is { NodeId: "" } or { ReplacedVolume.Length: > 0 };
+        return lacksData && !stored.IsCommitted ? Stage.Stopped : Stage.Locked;
+    }
 
     private static StoredVolumeCopy NewCopy(IStoreView view, VolumeOperation operation) => new()
     {

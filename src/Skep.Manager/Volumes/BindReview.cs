@@ -103,10 +103,13 @@ internal sealed class BindReview
 
     private void Pin(WriteTransaction tx, string nodeId)
     {
+        bool startsOver = SkepLabels.Of(_service)[SkepLabels.BindNode] == SkepLabels.AnyNode;
+        Dictionary<string, ulong> known = startsOver ? [] : DirectoriesKnownOn(tx, nodeId);
         ServiceData.SetLabel(tx, _service, SkepLabels.BindNode, nodeId);
-        ServiceData.Change(tx, _service, static found =>
+        ServiceData.Change(tx, _service, found =>
         {
             found.Directories.Clear();
+            found.Directories.Add(known);
             found.MissingPath = "";
         });
         if (nodeId == _node.Id)
@@ -127,6 +130,18 @@ internal sealed class BindReview
                 StoredVolumes.Put(tx, volume.Without(_node.Id));
             }
         }
+    }
+
+    // What another service has seen there must not be missing for this one either, which may be that service renamed.
+    private Dictionary<string, ulong> DirectoriesKnownOn(IStoreView view, string nodeId)
+    {
+        IEnumerable<KeyValuePair<string, ulong>> known =
+            from other in view.List<Service>()
+            where HostBinds.NodeOf(other.Spec) == nodeId
+            from directory in ServiceData.Of(view, other).Directories
+            where _local.Exists(source => source.Path == directory.Key)
+            select directory;
+        return known.DistinctBy(static directory => directory.Key).ToDictionary();
     }
 
     private void Check(StoredServiceData found, VolumeInstructions instructions)

@@ -51,13 +51,33 @@ public sealed class TarTree
         {
             throw new InvalidDataException($"it is not a complete tar archive, or has sparse files ({e.Message})", e);
         }
-        return archive.Length >= end + BlockBytes ? tree : throw new InvalidDataException("it is truncated, or not a tar archive");
+        if (archive.Length < end + BlockBytes)
+        {
+            throw new InvalidDataException("it is truncated, or not a tar archive");
+        }
+
+        // A reader takes a header that was overwritten with zeros for the end.
+        archive.Position = end;
+        return HasOnlyZeros(archive) ? tree : throw new InvalidDataException("it is corrupt, or several archives in one file");
     }
 
     public void Send(Stream output, CancellationToken ct)
     {
         output.WriteByte(TreeFormat.Version);
         Send(_root, name: "", path: "", output, new byte[TreeFormat.MaxExtentBytes], ct);
+    }
+
+    private static bool HasOnlyZeros(Stream rest)
+    {
+        byte[] buffer = new byte[64 * 1024];
+        for (int count = rest.Read(buffer); count > 0; count = rest.Read(buffer))
+        {
+            if (buffer.AsSpan(0, count).ContainsAnyExcept((byte)0))
+            {
+                return false;
+            }
+        }
+        return true;
     }
 
     private static InvalidDataException Invalid(TarEntry entry, string problem) =>

@@ -87,6 +87,8 @@ internal sealed class ImportSource(Action<Stream, CancellationToken> send, Strea
         {
             [0x1F, 0x8B, ..] => await BufferAsync(new GZipStream(file, CompressionMode.Decompress), ct),
             [0x28, 0xB5, 0x2F, 0xFD] => await BufferAsync(new ZstdSharp.DecompressionStream(file, leaveOpen: false), ct),
+            [0xFD, (byte)'7', (byte)'z', (byte)'X'] or [(byte)'B', (byte)'Z', (byte)'h', >= (byte)'1' and <= (byte)'9'] =>
+                throw new InvalidDataException("it is compressed with xz or bzip2; unpack it into a pipe, and use --from -"),
             _ => file,
         };
     }

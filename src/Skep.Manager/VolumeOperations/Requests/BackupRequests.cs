@@ -17,7 +17,13 @@ internal static class BackupRequests
 
     public static StoredVolumeOperation Backup(IStoreView view, BackupVolumeRequest request, DateTimeOffset now)
     {
-        request = request is { Repository: null, File: false } ? ScheduledBackup(view, request.Volume) : request;
+        if (request is { Repository: null, File: false })
+        {
+            // The data has changed its origin, so the backup that resumes the schedule leaves all earlier snapshots.
+            bool resumes = BackupSchedules.Find(view, request.Volume)?.Schedule.SuspendedBecause.Length > 0;
+            BackupVolumeRequest scheduled = ScheduledBackup(view, request.Volume);
+            request = resumes ? new(scheduled) { Keep = 0 } : scheduled;
+        }
         Check(request);
         VolumeOperation operation = VolumeChecks.NewOperation(view, [request.Volume], now);
         (operation.Kind, operation.Description) = (Kind.Backup, $"backup of {VolumeBackups.Subject(request.Volume)}");
@@ -40,13 +46,13 @@ internal static class BackupRequests
         {
             throw Refusal.Invalid($"invalid snapshot {UserText.Short(request.Snapshot)}: expected an ID from swarmctl volume snapshots");
         }
-        VolumeOperation operation = VolumeChecks.NewOperation(view, [request.Volume], now);
+        VolumeOperation operation = VolumeChecks.NewOperation(view, [request.Volume], now, request.Replace);
         operation.Kind = Kind.Restore;
         operation.Description = request.IsImport ? $"import into volume {request.Volume}" : $"restore of volume {request.Volume}";
         operation.NodeId = VolumeChecks.FindNode(view, request.Volume) ?? "";
         CheckTasks(new(view, operation), request.Command, request.Service);
         operation.TargetNodeId = TargetOf(view, request, operation.NodeId);
-        return new() { Operation = operation, Restore = request };
+        return new() { Operation = operation, Restore = request, WasBlocked = StoredVolumes.Find(view, request.Volume)?.Hold is not null };
     }
 
     public static BackupVolumeRequest ScheduledBackup(IStoreView view, string volume) => BackupSchedules.Find(view, volume)?.Backup

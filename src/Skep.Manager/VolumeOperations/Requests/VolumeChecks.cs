@@ -35,7 +35,9 @@ internal static class VolumeChecks
     }
 
     /// <summary>An operation with the fields that all kinds have.</summary>
-    public static VolumeOperation NewOperation(IStoreView view, IReadOnlyList<string> volumes, DateTimeOffset now)
+    /// <param name="replacesData">Whether it may run although nobody knows which copy is the current one.</param>
+    public static VolumeOperation NewOperation(
+        IStoreView view, IReadOnlyList<string> volumes, DateTimeOffset now, bool replacesData = false)
     {
         // Such a leader would ignore holds, and start a successor on an empty volume.
         if (view.List<Node>().FindManagerWithout(Feature.VolumeOperations) is { } old)
@@ -49,7 +51,7 @@ internal static class VolumeChecks
             throw Refusal.Precondition(
                 $"the {other.Description} is in progress; wait for it, or cancel it: swarmctl volume cancel {other.Volumes[0]}");
         }
-        if (volumes.Select(name => StoredVolumes.Find(view, name))
+        if (!replacesData && volumes.Select(name => StoredVolumes.Find(view, name))
             .FirstOrDefault(v => v?.Hold is not null && FindNode(view, v.Name) is not null) is { } unsure)
         {
             throw Refusal.Precondition($"the {unsure.Hold.Description}; choose its copy: swarmctl volume release {unsure.Name} --to NODE");

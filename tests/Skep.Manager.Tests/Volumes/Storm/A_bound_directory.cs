@@ -151,6 +151,22 @@ public sealed class A_bound_directory : AgentCluster
     });
 
     [Fact]
+    public Task A_bind_that_has_vanished_is_missing_for_a_renamed_service_too() => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string home = NodeOfTask("uploads");
+        Agents[home].Engine.KillAll();
+        Action mount = Disks.Unmount((home, StormStack.Directory));
+
+        StartDeployment((_file with { Uploads = "renamed" }).WithBind, prune: true);
+        Run(10);
+
+        Assert.Contains("directory /srv/files is missing", AdviceFor("renamed"), StringComparison.Ordinal);
+        mount();
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
     public Task A_bind_that_has_vanished_starts_over_only_on_request() => RunAsync(() =>
     {
         Deploy(_file.WithBind);

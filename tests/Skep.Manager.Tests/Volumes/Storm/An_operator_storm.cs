@@ -168,7 +168,7 @@ public sealed class An_operator_storm : AgentCluster
         Agents[node].Engine.KillAll();
         _mountDisk = Disks.Unmount((node, volume));
         RunAWhile();
-        BackUp();
+        Choose([BackUp, Update, Rename]);
     }
 
     private void DrainAndPrune()
@@ -275,9 +275,10 @@ public sealed class An_operator_storm : AgentCluster
             mount();
             ReportAll();
         }
-        else if (_isPruned && advice.Contains("swarmctl volume restore data --replace", StringComparison.Ordinal))
+        else if (_isPruned && Regex.IsMatch(advice, "swarmctl volume restore data --replace|volume data.* or restore it"))
         {
             IgnoreRefusal(Restore);
+            return;
         }
         foreach (Match undecided in Regex.Matches(advice, @"of volume (\S+).* was in progress when the cluster was backed up"))
         {

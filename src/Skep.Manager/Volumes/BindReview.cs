@@ -29,10 +29,10 @@ internal sealed class BindReview
     // It has started unchecked, before an upgrade of its node or of the managers.
     private bool IsRunning => _task.Observed() == TaskState.Running;
 
-    /// <summary>Null if the report has no local directory of a task on this node.</summary>
+    /// <summary>Null if the report has no local directory of a task on this node, or that task is being replaced.</summary>
     public static BindReview? Of(IStoreView view, Node node, VolumeReport report)
     {
-        if (view.Get<SwarmTask>(report.TaskId) is not { } task || task.NodeId != node.Id
+        if (view.Get<SwarmTask>(report.TaskId) is not { } task || task.NodeId != node.Id || !task.IsWanted()
             || view.Get<Service>(task.ServiceId) is not { } service)
         {
             return null;

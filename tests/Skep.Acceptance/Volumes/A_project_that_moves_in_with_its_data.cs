@@ -14,6 +14,10 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
     private readonly Dictionary<string, DockerEngine> _engines = [];
     private readonly CountedCommits _commits = new();
     private SkepCluster _c = null!;
+    private Daemon _manager = null!;
+    private string _service = "postgres", _home = "node-2";
+
+    public static TheoryData<int> AllSeeds => [.. Seeds.Take(Seeds.For(1, 1, 5), from: 1)];
 
     private string Passphrase => Path.Combine(_c.Directory, "passphrase");
 
@@ -24,6 +28,7 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
         _engines["node-3"] = await DockerEngine.StartAsync(EngineBuild.CurrentWithContainerdStore);
         await Task.WhenAll(_engines.Values.Select(static engine => engine.ImportAsync("postgres", "1", ImageTar.Postgres)));
         _c = await SkepCluster.StartAsync(workers: 0);
+        _manager = _c.Manager;
         await File.WriteAllTextAsync(Passphrase, "correct horse\n");
     }
 
@@ -34,8 +39,9 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
         await Task.WhenAll(_engines.Values.Select(static engine => engine.DisposeAsync().AsTask()));
     }
 
-    [Fact]
-    public async Task Keeps_every_commit_across_a_rename_a_move_and_an_older_cluster_backup_and_waits_for_a_missing_disk()
+    [Theory]
+    [MemberData(nameof(AllSeeds))]
+    public async Task Keeps_every_commit_across_a_rename_a_move_an_older_cluster_backup_a_missing_disk_and_a_storm(int seed)
     {
         await using Webhook alerts = await Webhook.AddToAsync(_c);
         await MovesInAsync();
@@ -49,6 +55,49 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
         await ContinuesOnAsync("node-2");
 
         await WaitsForItsDiskAsync(alerts);
+        await StormAsync(new(seed), backup);
+    }
+
+    // The actions of the simulated operator storm, on real engines.
+    private async Task StormAsync(Random random, string backup)
+    {
+        Func<Task>[] actions = [Rename, Move, Drain, Reboot, RestoreCluster, RestartManager];
+        foreach (Func<Task> action in random.GetItems(actions, Seeds.For(3, 3, 12)))
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine(action.Method.Name);
+            await action();
+            await ContinuesOnAsync(_home);
+        }
+
+        async Task Rename()
+        {
+            _service += "x";
+            _ = (await StackAsync("deploy", _service, Image, "--prune")).Ok;
+        }
+
+        Task Move()
+        {
+            _home = _engines.Keys.Single(node => node != _home);
+            return _c.OkAsync("volume", "move", Volume, _home);
+        }
+
+        Task Reboot() => RebootAsync(_home, static () => { });
+
+        Task RestoreCluster() => RestoreClusterAsync(backup);
+
+        async Task Drain()
+        {
+            await _c.OkAsync("node", "drain", _home);
+            await UntilSaysAsync($"swarmctl node activate {_home}", () => _c.CtlAsync("cluster", "status"));
+            await _c.OkAsync("node", "activate", _home);
+        }
+
+        async Task RestartManager()
+        {
+            await _manager.KillAsync();
+            _manager.Start();
+            await _c.ReadyAsync(3);
+        }
     }
 
     private async Task MovesInAsync()
@@ -83,11 +132,10 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
 
     private async Task RestoreClusterAsync(string backup)
     {
-        Daemon lost = _c.Manager;
-        await lost.KillAsync();
-        Daemon next = _c.Add(
-            "node-9", "--listen-control-api", Path.Combine(_c.Directory, "node-9.sock"), "--listen-remote-api", lost.Address);
-        _c.Ask(next.Start("--restore", backup, "--restore-passphrase-file", Passphrase));
+        await _manager.KillAsync();
+        string name = $"manager-{_c.Daemons.Count}", socket = Path.Combine(_c.Directory, name + ".sock");
+        _manager = _c.Add(name, "--listen-control-api", socket, "--listen-remote-api", _manager.Address);
+        _c.Ask(_manager.Start("--restore", backup, "--restore-passphrase-file", Passphrase));
         await _c.ReadyAsync(3);
     }
 

@@ -49,7 +49,7 @@ public abstract class AgentCluster : CheckedCluster
         }
         finally
         {
-            Task stopped = Task.WhenAll(Agents.Values.Select(static agent => agent.DisposeAsync().AsTask()));
+            var stopped = Task.WhenAll(Agents.Values.Select(static agent => agent.DisposeAsync().AsTask()));
             while (!stopped.IsCompleted)
             {
                 _thread.Serve();

@@ -78,7 +78,10 @@ internal static class VolumeFaults
         string detail = string.Concat(copy.FaultDetail.Select(static c => char.IsControl(c) ? ' ' : c));
         string volume = record.Name;
         string restore = $"To restore a backup: swarmctl volume restore {volume} --replace";
-        if (record.Copies.Where(static c => c is { Released: true, Identity: not null }).MaxBy(static c => c.Since) is { } earlier)
+
+        // A machine that has rejoined has two IDs in the record.
+        IEnumerable<StoredVolumeCopy> others = record.Copies.Where(c => c.NodeName != copy.NodeName);
+        if (others.Where(static c => c is { Released: true, Identity: not null }).MaxBy(static c => c.Since) is { } earlier)
         {
             restore += $". To return to an earlier copy: swarmctl volume release {volume} --to {earlier.NodeName}";
         }

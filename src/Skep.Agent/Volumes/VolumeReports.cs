@@ -10,7 +10,7 @@ using Skep.V1;
 
 namespace Skep.Agent.Volumes;
 
-/// <param name="IsDelivered">False after a failure, and with a manager that lacks the feature.</param>
+/// <param name="IsDelivered">False after a failure, and while a manager lacks the feature.</param>
 /// <param name="Failure">Why the report must be repeated; null if it need not.</param>
 internal readonly record struct ReportResult(bool IsDelivered, string WaitReason = "", string? Failure = null);
 
@@ -116,7 +116,8 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         try
         {
             SessionChannel session = await sessions.CurrentAsync(ct).WaitAsync(CallTimeout, time, ct);
-            return new(IsDelivered: true, await ReportAsync(session.Calls, inspect, ct));
+            VolumeInstructions instructions = await ReportAsync(session.Calls, inspect, ct);
+            return new(IsDelivered: !instructions.IsProvisional, instructions.WaitReason);
         }
         catch (RpcException e) when (IsUnsupported(e))
         {
@@ -169,9 +170,8 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         }
     }
 
-    // Returns the leader's reason to wait. An identity counts only once the leader has seen it on the disk, so a second
-    // report follows.
-    private async Task<string> ReportAsync(CallInvoker calls, Func<Task<VolumeReport>> inspect, CancellationToken ct)
+    // An identity counts only once the leader has seen it on the disk, so a second report follows.
+    private async Task<VolumeInstructions> ReportAsync(CallInvoker calls, Func<Task<VolumeReport>> inspect, CancellationToken ct)
     {
         await _turn.WaitAsync(ct);
         try
@@ -186,7 +186,7 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
             {
                 hasChanged |= await TryMarkAsync(mark, ct);
             }
-            return (hasChanged ? await SendAsync() : instructions).WaitReason;
+            return hasChanged ? await SendAsync() : instructions;
         }
         finally
         {

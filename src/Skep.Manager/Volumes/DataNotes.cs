@@ -45,6 +45,11 @@ internal sealed class DataNotes(IStoreView view, Service service)
     private IEnumerable<Reason> UnkeptVolumes()
     {
         bool canKeep = HostBinds.HasOneWriter(service.Spec) && !ImageVolumeAdoption.StartsFirst(service.Spec);
+        if (canKeep && SkepLabels.Of(service)[SkepLabels.ImageVolumes] == SkepLabels.Keep
+            && ServiceData.MayPin(view, service, SkepLabels.ImageVolumes))
+        {
+            return [];
+        }
         string keep = canKeep
             ? $"To keep it: {Update} --force --label-add {SkepLabels.ImageVolumes.Name}={SkepLabels.Keep}"
             : "To keep new data, mount a named volume there";

@@ -88,6 +88,18 @@ internal static class ImageVolumeAdoption
         return !isSurplusReplica && !StartsFirst(service.Spec) && ServiceData.MayPin(view, service, SkepLabels.ImageVolumes);
     }
 
+    // Their node then marks them as superseded, so a restored cluster does not return to them.
+    private static void ReleaseKept(WriteTransaction tx, Service service, Timestamp now)
+    {
+        foreach (KeptVolume kept in SkepLabels.Of(service).KeptVolumes)
+        {
+            if (StoredVolumes.Find(tx, kept.Name) is { Hold: null } volume && volume.CopyFor(service.Spec.Annotations.Name) is { } copy)
+            {
+                StoredVolumes.PutAndSuspendIfEmpty(tx, volume.Release(copy.NodeId, now), "its service has written to a newer volume");
+            }
+        }
+    }
+
     private static void SetLabel(WriteTransaction tx, Service service, IEnumerable<KeptVolume> kept) =>
         ServiceData.SetLabel(tx, service, SkepLabels.ImageVolumes, CsvLine.Join(kept.Select(static volume => volume.ToString())));
 
@@ -110,6 +122,10 @@ internal static class ImageVolumeAdoption
         if (kept.Count == known)
         {
             return;
+        }
+        if (isNewer)
+        {
+            ReleaseKept(tx, service, now);
         }
         SetLabel(tx, service, kept);
         ServiceData.Change(tx, service, found =>

@@ -62,6 +62,8 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
         await ReviewAsync(node, report.Volumes, ct);
         VolumeInstructions instructions = store.Read(view => Instruct(view, node, report));
         instructions.MergeFrom(ofBinds);
+        instructions.IsProvisional = report.ImageVolumes.Count + report.BindSources.Count > 0
+            && store.Read(static view => view.List<Node>().FindManagerWithout(Feature.FoundData)) is not null;
         return instructions;
     }
 

@@ -124,8 +124,28 @@ public sealed class A_volume_of_the_image : AgentCluster
 
         Run(10);
         Assert.Equal(task, Cluster.Running(service.Id)[0].Id);
+        string earlier = Assert.Single(ImageVolumes.Of(service.Spec)).Name;
+        Assert.DoesNotContain(earlier, AdviceFor("cache"), StringComparison.Ordinal);
+        ReportAll();
+        Assert.True(Disks.Identities[(node, earlier)].IsSuperseded);
         Agents[NodeOfTask("cache")].Engine.KillAll();
         RunUntilWritten(Cache);
+    });
+
+    [Fact]
+    public Task A_write_during_an_upgrade_pins_the_service_once_the_last_manager_is_upgraded() => RunAsync(() =>
+    {
+        var old = new Node { Id = "old", Role = NodeRole.Manager, Spec = new() { DesiredRole = NodeRole.Manager }, Description = new() };
+        StartDeployment(_file.Cache);
+        RunUntil(() => Containers.Any());
+        Cluster.Write(tx => tx.Create(old));
+        Run(5);
+        Assert.Contains("is deleted with each task", AdviceFor("cache"), StringComparison.Ordinal);
+
+        Cluster.Write(static tx => tx.Remove<Node>("old"));
+        Run(35);
+
+        Assert.Contains("stays on node", AdviceFor("cache"), StringComparison.Ordinal);
     });
 
     [Fact]

@@ -88,7 +88,7 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
         async Task Drain()
         {
             await _c.OkAsync("node", "drain", _home);
-            await UntilSaysAsync($"swarmctl node activate {_home}", () => _c.CtlAsync("cluster", "status"));
+            await UntilSaysAsync($"is on node {_home}, which is drained", () => _c.CtlAsync("cluster", "status"));
             await _c.OkAsync("node", "activate", _home);
         }
 

@@ -34,9 +34,17 @@ public sealed class Translated_mounts_and_files
 
     [Theory]
     [InlineData("/data", "each new task gets an empty volume")]
-    [InlineData("/srv/data:/data", "/srv/data is not created")]
+    [InlineData("/var/log/web:/data", "/var/log/web is not created")]
     public void Warn_where_data_does_not_follow_the_tasks(string volume, string warning) =>
         Assert.Contains(warning, Assert.Single(Translated.OfWeb($"volumes: ['{volume}', '/var/run/docker.sock:/s']").Warnings));
+
+    [Fact]
+    public void Ask_for_a_data_directory_to_be_created_at_the_first_start()
+    {
+        var result = Translated.OfWeb("volumes: ['/srv/data/:/data', '/srv/static:/static:ro']");
+
+        Assert.Equal("/srv/data", result.Web.Annotations.Labels["skep.bind-create"]);
+    }
 
     [Theory]
     [InlineData("volumes: ['/opt/shop/data:/data']", "  job: {image: x, volumes: ['./data:/data']}")]

@@ -57,6 +57,8 @@ public sealed class BrokenOffMakingTests : IDisposable
             _isThere = true;
             return Results.Text("""{"Id":"made","Warnings":[]}""", "application/json", statusCode: 201);
         });
+        engine.MapGet(
+            "/v1.41/containers/{name}/json", () => _isThere ? Results.Text("""{"Id":"made"}""", "application/json") : Results.NotFound());
         engine.MapPost("/v1.41/containers/{name}/stop", () => Results.StatusCode(_isThere ? 204 : 404));
         engine.MapDelete("/v1.41/containers/{name}", () =>
         {

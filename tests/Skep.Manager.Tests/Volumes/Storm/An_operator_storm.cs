@@ -17,7 +17,7 @@ namespace Skep.Manager.Tests.Volumes;
 [Collection<WithRealAgents>]
 public sealed class An_operator_storm : AgentCluster
 {
-    private const int Rounds = 6;
+    private const int Rounds = 12;
 
     private Random _random = null!;
     private PlantedFault _planted;
@@ -26,7 +26,7 @@ public sealed class An_operator_storm : AgentCluster
     private Action? _mountDisk;
     private bool _isPruned;
 
-    public static TheoryData<int> AllSeeds => [.. Seeds.Take(Seeds.For(4, 12, 2_000), from: 1)];
+    public static TheoryData<int> AllSeeds => [.. Seeds.Take(Seeds.For(8, 20, 2_000), from: 1)];
 
     private bool HasOperation => Cluster.Store.Read(StoredOperations.Active).Count > 0;
 

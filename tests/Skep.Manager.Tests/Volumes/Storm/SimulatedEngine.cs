@@ -60,7 +60,7 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
     public Task WatchAsync(Action onChange, CancellationToken ct)
     {
         _onChange = onChange;
-        return Task.Delay(Timeout.Infinite, ct);
+        return new TaskCompletionSource().Task.WaitAsync(ct);
     }
 
     public Task MarkAsync(string name, VolumeIdentity identity, CancellationToken ct) => thread.RunAsync(() =>

@@ -94,7 +94,7 @@ internal static class VolumeFaults
                 + $"To start with an empty volume: swarmctl volume release {volume}"),
             Fault.Outdated when detail.Length > 0 => new(
                 $"node {name} has an outdated copy of volume {volume}, which was superseded by the one on node {detail}",
-                $"Start swarmd on {detail}, and run swarmctl volume release {volume} --to {detail} if the tasks do not follow. "
+                $"The tasks follow when {detail} is up. If it is, and they do not: swarmctl volume release {volume} --to {detail}. "
                 + $"{restore}. {accept}"),
             Fault.Outdated => new($"node {name} has an outdated copy of volume {volume}", $"{restore}. {accept}"),
             Fault.ForeignWriter => new(

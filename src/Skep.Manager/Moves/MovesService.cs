@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
+using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;
@@ -90,6 +91,7 @@ public sealed partial class MovesService(ClusterStore store, SharedFleet fleet, 
             StartedAt = drain.StartedAt,
             Deadline = drain.Deadline,
             TiedTasks = { tied.OrderBy(static t => t.Name, StringComparer.Ordinal) },
+            Warnings = { DataNotes.OfDrain(tx, nodeId) },
         };
     }
 

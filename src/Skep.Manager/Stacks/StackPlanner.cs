@@ -43,6 +43,7 @@ internal sealed class StackPlanner
     private readonly StackObjects _objects;
     private readonly ResolvedStack _stack;
     private readonly DryRun _run;
+    private readonly InheritedVolumes _inherited;
     private readonly PlannedDeployment _result;
     private readonly HashSet<(string Kind, string Name)> _names = [];
     private readonly Dictionary<string, string> _newNames = new(StringComparer.Ordinal);
@@ -58,6 +59,7 @@ internal sealed class StackPlanner
         // Admission repeats the pin, and reports its errors.
         _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())));
         _run = new(store, fleet, cluster.Now, _scope, ct) { SpecAfter = SpecAfter };
+        _inherited = new(_stack, new(() => _run.Found.Value.OfCompose(all.List<Node>())));
         var deployment = new StoredDeployment
         {
             Stack = name,
@@ -81,28 +83,6 @@ internal sealed class StackPlanner
         planner.PlanRemovals();
         return planner._result;
     }
-
-    /// <summary>The fields in which an existing network differs from its declaration.</summary>
-    public static List<FieldChange> Differences(NetworkSpec stored, NetworkSpec declared) =>
-        SpecChanges.Between(WithDefaults(stored), WithDefaults(declared));
-
-    private static NetworkSpec WithDefaults(NetworkSpec spec)
-    {
-        NetworkSpec full = spec.Clone();
-        full.DriverConfig ??= new();
-        full.DriverConfig.Name = full.DriverConfig.Name.Length > 0 ? full.DriverConfig.Name : OverlayNetworks.Driver;
-        full.Ipam?.Driver = full.Ipam.Driver is { Name: "" or "default", Options.Count: 0 } ? null : full.Ipam.Driver;
-        return full;
-    }
-
-    private static bool IsSameButForLogin(ServiceSpec spec, ServiceSpec stored)
-    {
-        ServiceSpec copy = spec.Clone();
-        copy.Task?.Container?.PullOptions = stored.Task?.Container?.PullOptions;
-        return copy.Equals(stored);
-    }
-
-    private static ServiceSpec ContainerOf(ServiceSpec spec) => new() { Task = new() { Container = spec.Task?.Container } };
 
     private ServiceSpec? SpecAfter(Service service) => _stack.Services.FirstOrDefault(s => s.Stored?.Id == service.Id)?.Spec
         ?? (_request.Prune && _stack.UndeclaredServices.Any(s => s.Id == service.Id) ? null : service.Spec);
@@ -220,7 +200,7 @@ internal sealed class StackPlanner
                 plan.Changes.Add(new FieldChange { Field = "annotations.name", From = from, To = to });
             }
             else if (resolved is { IsNew: false, Used: Network stored, Declared: Network declared } && plan.Errors.Count == 0
-                && Differences(stored.Spec, declared.Spec) is [_, ..] differences)
+                && NetworkDifferences.Between(stored.Spec, declared.Spec) is [_, ..] differences)
             {
                 string fields = string.Join(", ", differences.Take(5).Select(static d => d.Field));
                 plan.Warnings.Add(new SpecProblem
@@ -238,11 +218,12 @@ internal sealed class StackPlanner
         IReadOnlyList<ResolvedService> services = _stack.Services;
         var graph = new DependencyGraph(services, _request.Stack.InactiveServices);
         HashSet<string> owed = [.. (_result.Previous?.Steps ?? []).Where(static s => s.OwesRestart).Select(static s => s.ServiceId)];
-        ServiceChange[] changes = [.. services.Select(ChangeOf)];
+        ServiceChange[] changes = [.. services.Select(service => ServiceChange.Of(service, _store, _cluster))];
         HashSet<int> renewed = graph.Spread(
             Enumerable.Range(0, services.Count).Where(i => changes[i].HasNewTasks || owed.Contains(services[i].Stored?.Id ?? "-")),
             i => !changes[i].IsRunningJob && !SkepLabels.Requested(services[i].Spec).IsScheduled);
-        var takeovers = new TakeoverSteps(new(_stack.UndeclaredServices, _cluster), services, graph, _request.Prune);
+        var writers = new VolumeTakeovers(_stack.UndeclaredServices, _objects.All.OfType<Service>(), _cluster);
+        var takeovers = new TakeoverSteps(writers, services, graph, _request.Prune);
         List<ResolvedService> valid = [];
         foreach (int index in graph.Order)
         {
@@ -254,7 +235,9 @@ internal sealed class StackPlanner
             {
                 service.Spec.Task?.ForceUpdate += 1;
             }
+            List<string> dataWarnings = _inherited.Check(service, graph.Errors[index]);
             SpecPlan plan = PlanService(service, action, graph.Errors[index], isLast: index == graph.Order[^1]);
+            plan.Warnings.Add(dataWarnings.Select(static text => new SpecProblem { Field = "task.container.mounts", Message = text }));
             plan.ReplacesTasks |= action == Action.Run;
             _result.Plan.Objects.Add(new PlannedObject { Kind = "service", Action = action, Plan = plan });
             if (plan.Errors.Count == 0)
@@ -283,7 +266,7 @@ internal sealed class StackPlanner
             (step.ReplacesTasks, step.OwesRestart) = (renewed.Contains(index), service.Stored is { } stored && owed.Contains(stored.Id));
             step.DependsOn.Add(dependencies.Concat(takeovers.StopsAwaitedBy(index)));
         }
-        StackVolumes.Plan(_store, valid, _result.Plan);
+        StackVolumes.Plan(_store, _run.Found, valid, _result.Plan);
         _result.Deployment.Labels.Add((valid.FirstOrDefault()?.Spec.Annotations.Labels ?? [])
             .Where(l => l.Key.Length + l.Value.Length <= MaxLabelChars
                 && valid.TrueForAll(s => s.Spec.Annotations.Labels.GetValueOrDefault(l.Key) == l.Value))
@@ -302,50 +285,6 @@ internal sealed class StackPlanner
             Message = $"it takes over {WrittenData.Describe(takeover.Volume)} from {takeover.PredecessorName}, "
                 + "which is stopped before it starts",
         });
-    }
-
-    // What happens to a service regardless of the others.
-    private ServiceChange ChangeOf(ResolvedService service)
-    {
-        if (SkepLabels.Requested(service.Spec).IsScheduled)
-        {
-            bool isSame = SkepLabels.Of(service.Stored).IsScheduled && service.Spec.Equals(service.Stored?.Spec);
-            return new(service.Stored is null ? Action.Create : isSame ? Action.None : Action.Update);
-        }
-        if (service.Stored is not { } stored)
-        {
-            return new(Action.Create, HasNewTasks: true);
-        }
-        if (stored.Spec.IsJob())
-        {
-            // Every update runs a job, so a new registry login and new hints for its placement wait for the next run.
-            ServiceSpec wanted = DataLabels.Copy([SkepLabels.VolumeGroup, SkepLabels.BindCreate], stored.Spec, service.Spec);
-            if (!IsSameButForLogin(wanted, stored.Spec))
-            {
-                return new(Action.Update, HasNewTasks: true);
-            }
-            var lastRun = StepProgress.Of(stored, DateTimeOffset.MinValue, _cluster);
-            return lastRun.Failure is null ? new(Action.None, IsRunningJob: !lastRun.IsReady) : new(Action.Run, HasNewTasks: true);
-        }
-
-        // Only an update that replaces the tasks fills a slot that has given up. Another container spec does that by itself.
-        if (IsSameButForLogin(ContainerOf(service.Spec), ContainerOf(stored.Spec))
-            && StepProgress.Of(stored, _cluster.Now, _cluster).HasGivenUp)
-        {
-            return new(Action.Update, HasNewTasks: true, IsForced: true);
-        }
-        if (service.Spec.Equals(stored.Spec) && !stored.IsPausedByFailure())
-        {
-            return new(Action.None);
-        }
-        if (ServiceRules.Check(service.Spec).All.Count > 0)
-        {
-            return new(Action.Update);
-        }
-        ServiceSnapshot present = _store.Read(view => ServiceSnapshot.Of(stored.Id, view, null));
-        return new(Action.Update, present.Tasks.Any(static t => t.IsWanted())
-            ? FitTrial.Of(_store, present, service.Spec, _cluster.Now).ReplacesTasks
-            : !IsSameButForLogin(new() { Task = service.Spec.Task }, new() { Task = stored.Spec.Task }));
     }
 
     private SpecPlan PlanService(ResolvedService service, Action action, SpecErrors errors, bool isLast)
@@ -419,9 +358,10 @@ internal sealed class StackPlanner
         }
         foreach (Service service in _stack.UndeclaredServices.Where(s => _scope.Allows(s.Spec.Annotations)))
         {
-            List(service, _request.Prune ? Action.Remove : Action.Keep);
+            SpecPlan plan = List(service, _request.Prune ? Action.Remove : Action.Keep);
             if (_request.Prune)
             {
+                plan.Warnings.Add(_inherited.LeftBy(service).Select(static text => new SpecProblem { Message = text }));
                 AddStep(StackObjects.NameOf(service), Action.Remove, service);
             }
         }
@@ -440,8 +380,12 @@ internal sealed class StackPlanner
             _result.Deployment.PrunedFiles.Add(file.Id);
         }
 
-        void List(IStoreObject stored, Action action) => _result.Plan.Objects.Add(
-            new PlannedObject { Kind = StackObjects.KindOf(stored), Action = action, Plan = new() { Name = StackObjects.NameOf(stored) } });
+        SpecPlan List(IStoreObject stored, Action action)
+        {
+            var plan = new SpecPlan { Name = StackObjects.NameOf(stored) };
+            _result.Plan.Objects.Add(new PlannedObject { Kind = StackObjects.KindOf(stored), Action = action, Plan = plan });
+            return plan;
+        }
     }
 
     private StoredStep AddStep(string name, Action action, Service? stored)
@@ -456,7 +400,4 @@ internal sealed class StackPlanner
         _result.Deployment.Steps.Add(step);
         return step;
     }
-
-    // A job that is running with its declared spec is waited for, because starting it again would interrupt it.
-    private sealed record ServiceChange(Action Action, bool HasNewTasks = false, bool IsRunningJob = false, bool IsForced = false);
 }

@@ -57,9 +57,8 @@ internal static class StackVolumes
     ];
 
     /// <summary>Adds to a plan where the volumes of these services are, and what keeps it from finding their data.</summary>
-    public static void Plan(ClusterStore store, IEnumerable<ResolvedService> services, StackPlan plan)
+    public static void Plan(ClusterStore store, Lazy<FoundVolumes> found, IEnumerable<ResolvedService> services, StackPlan plan)
     {
-        var found = new Lazy<FoundVolumes>(() => FoundVolumes.From(store.CaptureLists()));
         foreach (IGrouping<string, Use> uses in services.SelectMany(UsesOf).GroupBy(static use => use.Volume).Take(MaxVolumes)
             .OrderBy(static uses => uses.Key, StringComparer.Ordinal))
         {
@@ -71,6 +70,10 @@ internal static class StackVolumes
                 Nodes = { NodesOf(record) },
                 Pinned = uses.Any(static use => use.IsPinned),
             };
+            if (store.Read(view => VolumeFaults.Of(view, record)) is { } fault && volume.Pinned)
+            {
+                volume.Fault = $"{fault.Summary}. {fault.Advice}";
+            }
             plan.Volumes.Add(volume);
             if (record is not null || !uses.Any(static use => use is { IsPinned: true, Service.Spec.Replicated: not { Replicas: 0 } }))
             {

@@ -232,6 +232,6 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         bool IsLeavingAndChanged(NetworkSpec declared) => store.Read(view =>
             view.ByName<Network>(declared.Annotations?.Name ?? "") is { } stored
             && StoredDeployments.LeavingNetworks.Find(view, stored.Id) is not null
-            && StackPlanner.Differences(stored.Spec, declared).Count > 0);
+            && NetworkDifferences.Between(stored.Spec, declared).Count > 0);
     }
 }

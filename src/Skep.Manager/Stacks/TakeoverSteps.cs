@@ -21,7 +21,8 @@ internal sealed class TakeoverSteps
         foreach (int service in graph.Order)
         {
             (_awaited[service], _stopped[service]) = ([], []);
-            if (VolumeTakeovers.WhyNotHandedOver(services[service], services) is { } conflict)
+            string? conflict = VolumeTakeovers.WhyNotHandedOver(services[service], services) ?? takeovers.WhyDuplicate(services[service]);
+            if (conflict is not null)
             {
                 graph.Errors[service].Add("task.container.mounts", conflict, StatusCode.FailedPrecondition);
             }

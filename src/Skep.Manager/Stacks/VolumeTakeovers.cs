@@ -18,8 +18,11 @@ internal sealed record VolumeTakeover(Service Predecessor, string Volume)
 
 /// <summary>Finds the services that must stop before others start. A renamed service is the usual case. Pure.</summary>
 /// <param name="undeclared">The stack's services that are not in its file.</param>
-internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapshot cluster)
+/// <param name="all">The cluster's services.</param>
+internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, IEnumerable<Service> all, WhySnapshot cluster)
 {
+    private readonly Lazy<ILookup<string?, Service>> _byNameInFile = new(() => all.ToLookup(static s => NameInFile(s.Spec)));
+
     private readonly ILookup<string, Service> _writers = undeclared
         .SelectMany(service => DataWrittenBy(service, cluster), static (service, data) => (Service: service, Data: data))
         .ToLookup(static writer => writer.Data, static writer => writer.Service, StringComparer.Ordinal);
@@ -53,11 +56,11 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapsh
     /// </summary>
     public List<VolumeTakeover> Of(ResolvedService service)
     {
-        IEnumerable<VolumeTakeover> all =
+        IEnumerable<VolumeTakeover> takeovers =
             from added in AddedTo(service)
             from writer in WritersOf(added)
             select new VolumeTakeover(writer, added);
-        return [.. all.DistinctBy(static takeover => takeover.Predecessor.Id)];
+        return [.. takeovers.DistinctBy(static takeover => takeover.Predecessor.Id)];
     }
 
     /// <summary>
@@ -75,6 +78,31 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, WhySnapsh
                 + $"can corrupt it: stop it first with swarmctl service scale {UserText.Short(other.Name)}=0";
         return reasons.FirstOrDefault();
     }
+
+    /// <summary>
+    /// Why a new service may not start, or null: another stack runs it on the same data, as after renaming a stack.
+    /// </summary>
+    public string? WhyDuplicate(ResolvedService service)
+    {
+        if (service.Stored is not null || !HostBinds.HasOneWriter(service.Spec) || NameInFile(service.Spec) is not { } name)
+        {
+            return null;
+        }
+        List<(string Data, string Target)> written = [.. WrittenData.Of(service.Spec)];
+        IEnumerable<string> reasons =
+            from other in written.Count > 0 ? _byNameInFile.Value[name] : []
+            from mount in WrittenData.Of(other.Spec).Intersect(written)
+            where ImageReference.ShareRepository(other.Spec.Task.Container.Image, service.Spec.Task.Container.Image)
+            let otherName = UserText.Short(StackObjects.NameOf(other))
+            select $"service {otherName} of another stack writes to {WrittenData.Describe(mount.Data)} with the same image and path, "
+                + $"and two writers can corrupt it: stop it first with swarmctl service scale {otherName}=0";
+        return reasons.FirstOrDefault();
+    }
+
+    private static string? NameInFile(ServiceSpec spec) =>
+        StackLabels.StackOf(spec.Annotations) is { } stack && spec.Annotations.Name.StartsWith($"{stack}_", StringComparison.Ordinal)
+            ? spec.Annotations.Name[(stack.Length + 1)..]
+            : null;
 
     private static IEnumerable<string> AddedTo(ResolvedService service) => WrittenBy(service.Spec).Except(WrittenBy(service.Stored?.Spec));
 

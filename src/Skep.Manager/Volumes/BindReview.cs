@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Specs;
@@ -45,12 +46,8 @@ internal sealed class BindReview
     /// <summary>The nodes that may have the data instead of this one, and the paths to look at; none if the choice is clear.</summary>
     public (List<Node> Nodes, List<string> Paths) PlanSearch(IStoreView view)
     {
-        if (PinnedNodeId is not null || IsRunning || !ServiceData.MayPin(view, _service, SkepLabels.BindNode))
-        {
-            return ([], []);
-        }
-        BindChoice choice = ChoiceIn(view);
-        return choice.NeedsSearch ? ([.. view.List<Node>().Where(n => n.Id != _node.Id && CanRunOn(n))], choice.OwnPaths) : ([], []);
+        List<string> paths = PathsToSearch(view);
+        return (paths.Count == 0 ? [] : [.. view.List<Node>().Where(n => n.Id != _node.Id && CanRunOn(n))], paths);
     }
 
     /// <summary>Records the result, and adds to the instructions what the node has to do.</summary>
@@ -81,7 +78,50 @@ internal sealed class BindReview
             instructions.WaitReason = "waiting for its replacement, because its directory is on another node";
             return;
         }
+        if (WhyNotCreated(AddedPaths(tx), search) is { } reason)
+        {
+            instructions.WaitReason = reason;
+            return;
+        }
         ServiceData.Change(tx, _service, found => Check(found, instructions));
+    }
+
+    private List<string> PathsToSearch(IStoreView view)
+    {
+        if (PinnedNodeId is not null)
+        {
+            return PinnedNodeId == _node.Id ? AddedPaths(view) : [];
+        }
+        if (IsRunning || !ServiceData.MayPin(view, _service, SkepLabels.BindNode))
+        {
+            return [];
+        }
+        BindChoice choice = ChoiceIn(view);
+        return choice.NeedsSearch ? choice.OwnPaths : [];
+    }
+
+    // The paths that an update has given to a service that has run, and that its node lacks.
+    private List<string> AddedPaths(IStoreView view)
+    {
+        ICollection<string> known = ServiceData.Of(view, _service).Directories.Keys;
+        IEnumerable<string> missing = _local.Where(static source => source.Kind == Kind.Missing).Select(static source => source.Path);
+        return known.Count == 0 || IsRunning ? [] : [.. missing.Except(known)];
+    }
+
+    private string? WhyNotCreated(List<string> added, BindSearch search)
+    {
+        List<Node> holders = [.. search.Found.Where(static holder => holder.HasData).Select(static holder => holder.Node)];
+        if (added.Count == 0 || holders.Count + search.Silent.Count == 0)
+        {
+            return null;
+        }
+        string where = holders.Count > 0
+            ? $"has data on {UserText.List(holders.Select(NodeNames.Of))}"
+            : $"may have data on {UserText.List(search.Silent.Select(NodeNames.Of))}";
+        string move = BindAdvice.SetNode(_service.Spec.Annotations.Name, holders is [var only] ? only.Id : "NODE_ID");
+        return $"waiting, because {UserText.List(added.Select(static path => UserText.Short(path)))} is missing on node "
+            + $"{NodeNames.Of(_node)}, where the service stays, but {where}. Copy the directory, or create it to start empty. "
+            + $"To move the service instead: {move}";
     }
 
     private bool CanRunOn(Node node) => node.Description?.Engine?.EngineVersion.Length > 0

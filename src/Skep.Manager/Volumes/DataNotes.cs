@@ -12,6 +12,8 @@ namespace Skep.Manager.Volumes;
 /// <summary>What <c>why</c> and plans say about data that is not in a volume to which the service is pinned. Pure.</summary>
 internal sealed class DataNotes(IStoreView view, Service service)
 {
+    private const int MaxDrainWarnings = 20;
+
     private string Name => service.Spec.Annotations.Name;
 
     private string Update => $"swarmctl service update {Name}";
@@ -39,6 +41,19 @@ internal sealed class DataNotes(IStoreView view, Service service)
 
     /// <summary>The data that a new task would not find.</summary>
     public IEnumerable<Reason> Risks() => UnkeptVolumes().Concat(HiddenVolumes()).Concat(UnpinnedBinds()).Concat(SpreadReplicas());
+
+    /// <summary>Warnings about a node's tasks whose replacements on other nodes would start without their data.</summary>
+    public static IEnumerable<string> OfDrain(IStoreView view, string nodeId)
+    {
+        IEnumerable<string> warnings =
+            from id in view.TasksByNode(nodeId).Where(static t => t.IsWanted() && !t.HasEnded()).Select(static t => t.ServiceId).Distinct()
+            let service = view.Get<Service>(id)
+            where service is not null && HostBinds.HasOneWriter(service.Spec)
+            let notes = new DataNotes(view, service)
+            from risk in notes.UnkeptVolumes().Concat(notes.UnpinnedBinds())
+            select $"service {notes.Name} would restart without its data: {risk.Summary}. {risk.Mend}";
+        return warnings.Order(StringComparer.Ordinal).Take(MaxDrainWarnings);
+    }
 
     private string BoundPaths() => UserText.List(HostBinds.PathsOf(service.Spec.Task).Select(static path => UserText.Short(path)));
 

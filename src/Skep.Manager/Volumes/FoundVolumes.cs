@@ -74,6 +74,17 @@ internal sealed class FoundVolumes
 
     public DiskVolume? On(string nodeId, string volume) => _byName.GetValueOrDefault(volume)?.GetValueOrDefault(nodeId);
 
+    /// <summary>The anonymous volumes with data that Docker Compose has had, by the name that their service gets in a stack.</summary>
+    public ILookup<string, FoundCopy> OfCompose(IEnumerable<Node> nodes)
+    {
+        IEnumerable<FoundCopy> copies =
+            from node in nodes
+            from disk in _byNode.GetValueOrDefault(node.Id)?.Volumes ?? []
+            where disk is { Compose: not null, HasData: true }
+            select new FoundCopy(node, disk);
+        return copies.ToLookup(static copy => $"{copy.Disk.Compose.Project}_{copy.Disk.Compose.Service}", StringComparer.OrdinalIgnoreCase);
+    }
+
     /// <summary>The copies that may be the volume's data. Nodes that share an engine count once.</summary>
     /// <param name="isExternal">Whether somebody has created it on purpose, so that it counts even if empty.</param>
     public List<FoundCopy> CandidatesFor(IStoreView view, string volume, bool isExternal)

@@ -95,8 +95,26 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
                 return null;
             }
             StoredVolume after = new CopyReview(node, disk).Apply(before, started.Contains(disk.Name), Ids.New(), now);
-            return ReferenceEquals(after, before) ? null : (before, after);
+            if (IsDuplicate(view, after, node, disk))
+            {
+                after = after.WithReleasedCopy(node, now).Clone();
+                after.CopyOn(node.Id)?.Identity = disk.Identity;
+            }
+            return after.Equals(before) ? null : (before, after);
         }
+    }
+
+    // A cloned disk, or a copy by hand, has the identity of the pinned copy. Once it is listed as released, its node marks it as
+    // superseded, so a restored cluster does not take it for the data. If the pinned copy is in doubt, this may be the real one.
+    private static bool IsDuplicate(IStoreView view, StoredVolume volume, Node node, DiskVolume disk)
+    {
+        if (disk.Identity is not { IsSuperseded: false } found || volume.Hold is not null || volume.CopyOn(node.Id) is not null
+            || volume.CopyFor("") is not { Fault: StoredVolumeCopy.Types.Fault.None, Identity: { } recorded } pinned)
+        {
+            return false;
+        }
+        bool isUp = view.Get<Node>(pinned.NodeId)?.Status?.State == NodeStatus.Types.State.Ready;
+        return isUp && found.Id == recorded.Id && found.Generation <= recorded.Generation && !IsPinnedDirectory(view, volume, disk);
     }
 
     private static void Validate(VolumeReport report)
@@ -120,6 +138,7 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
 
         static bool IsValid(DiskVolume disk) =>
             disk.Identity is null or { Generation: < long.MaxValue, Id.Length: <= Ids.Length, SupersededBy.Length: <= MaxTextChars }
+            && disk.Compose is null or { Project.Length: <= MaxTextChars, Service.Length: <= MaxTextChars, Path.Length: <= MaxTextChars }
             && disk is { ForeignWriter.Length: <= MaxTextChars, Error.Length: <= MaxTextChars };
     }
 
@@ -192,7 +211,11 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
     private void Log(Node node, StoredVolume before, StoredVolume after)
     {
         (StoredVolumeCopy? old, StoredVolumeCopy copy) = (before.CopyOn(node.Id), after.CopyOn(node.Id)!);
-        if (old is null or { Released: true })
+        if (copy.Released)
+        {
+            LogDuplicate(logger, after.Name, copy.NodeName);
+        }
+        else if (old is null or { Released: true })
         {
             LogNewer(logger, after.Name, copy.NodeName);
         }
@@ -210,4 +233,10 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
         Level = LogLevel.Warning,
         Message = "Node {Node} has a newer copy of volume {Volume} than the restored cluster knew; its tasks continue there")]
     private static partial void LogNewer(ILogger logger, string volume, string node);
+
+    [LoggerMessage(
+        EventId = 1127,
+        Level = LogLevel.Warning,
+        Message = "Node {Node} has a duplicate of volume {Volume}, from a cloned disk or a copy by hand; it is listed as released")]
+    private static partial void LogDuplicate(ILogger logger, string volume, string node);
 }

@@ -7,6 +7,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Sites.Claims;
 using Skep.Manager.Volumes;
+using Skep.Scheduling;
 using Skep.Specs.Labels;
 using Skep.Specs.Validation;
 using Skep.Store;
@@ -28,6 +29,9 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
 
     /// <inheritdoc cref="RouteAdmission.SpecAfter"/>
     public Func<Service, ServiceSpec?> SpecAfter { get; init; } = static service => service.Spec;
+
+    /// <summary>What the nodes have reported. Most plans do not need it.</summary>
+    public Lazy<FoundVolumes> Found { get; } = new(() => FoundVolumes.From(store.CaptureLists()));
 
     /// <summary>Creates an object whose name is its ID, so that the services of the plan can refer to it.</summary>
     public SpecPlan Add<T>(Annotations? annotations, SpecErrors errors, Func<Admission, string, T?> create)
@@ -76,6 +80,7 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
             plan.Warnings.Add(SameDataWarnings.Of(_tx, present.Service?.Spec, admitted));
             plan.Warnings.Add(store.Read(_ => new DataNotes(_tx, admitted).Risks().ToList())
                 .Select(static risk => new SpecProblem { Field = "task.container.mounts", Message = $"{risk.Summary}. {risk.Mend}" }));
+            AdoptFoundVolumes(admitted);
             var trial = FitTrial.Of(store, present, spec, now, _tx);
             plan.ReplacesTasks = trial.ReplacesTasks;
             plan.Fit = fleet.TryRead(static f => f) is null ? null : trial.Run(fleet, _usage, reserves: !isLast);
@@ -85,6 +90,28 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
 
     private static ServiceSpec WithDataLabelsOf(Service? admitted, ServiceSpec spec) =>
         admitted is null ? spec : DataLabels.Copy([SkepLabels.VolumeGroup, .. DataLabels.All], admitted.Spec, spec);
+
+    // As the scheduler will, so that the task is tried on the node that has its data.
+    private void AdoptFoundVolumes(Service service)
+    {
+        foreach (string name in LocalVolumes.TiedTo(service, LocalVolumes.NextTask(service, slot: 1)))
+        {
+            if (store.Read(_ => StoredVolumes.Find(_tx, name)) is not null)
+            {
+                continue;
+            }
+            FoundVolumes found = Found.Value;
+            store.Read(_ =>
+            {
+                StoredVolume? record = found.Adopt(_tx, name, service.Spec, Ids.New(), now.ToTimestamp());
+                if (record is not null)
+                {
+                    StoredVolumes.Put(_tx, record);
+                }
+                return record;
+            });
+        }
+    }
 
     private List<string> PublishersOf(uint port)
     {

@@ -55,7 +55,8 @@ internal sealed class FitTrial(Service service, ServiceSnapshot present, TaskReq
         SwarmTask task = NewTask.Of(service, null, SlotKey.Numbered(1), TaskState.Running, "", now);
         task.Networks.Add(
             store.Read(view => ServiceNetworks.Of(planned ?? view, spec)).Select(static n => new NetworkAttachment { Network = n }));
-        return new(service, present, TaskRequirements.Of(task).With(store.Read(view => StoredVolumes.TiesOf(view, service))), now);
+        VolumeTies ties = store.Read(view => StoredVolumes.TiesOf(planned ?? view, service));
+        return new(service, present, TaskRequirements.Of(task).With(ties), now);
     }
 
     /// <summary>Tries the spec with what is free at this moment.</summary>

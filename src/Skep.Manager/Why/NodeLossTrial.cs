@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;
@@ -31,6 +32,7 @@ internal sealed class NodeLossTrial(ClusterStore store, WhySnapshot cluster)
         NodeState node = cluster.States.FirstOrDefault(n => n.Node.Id == nodeId)
             ?? throw Refusal.NotFound($"node {UserText.Short(nodeId)} not found");
         NodeLoss loss = Try(node, Paging.MaxLimit);
+        loss.Warnings.Add(store.Read(view => DataNotes.OfDrain(view, nodeId).ToList()));
         return new() { Nodes = { loss }, TotalNodes = 1, CheckedNodes = 1, CriticalNodes = Math.Min(1, loss.StrandedTasks) };
     }
 

@@ -38,6 +38,7 @@ internal static class ClusterUpgradeCommand
         {
             throw new UserException($"invalid argument \"{atATime}\" for --parallel: expected 1 to 1000");
         }
+        await CheckDowngradeAsync(s, paths, ct);
         List<UploadedPackage> packages = [];
         foreach (string path in paths)
         {
@@ -99,6 +100,20 @@ internal static class ClusterUpgradeCommand
         }
 
         Task EnsurePackagesAsync() => Task.WhenAll(packages.Select(package => package.EnsureAsync(s, ct)));
+    }
+
+    private static async Task CheckDowngradeAsync(Session s, string[] paths, CancellationToken ct)
+    {
+        // With a manager of the earlier release, the pins are off already, and this may be the way back from a failed upgrade.
+        if (!paths.Any(DowngradeCheck.IgnoresPins) || (await NodesAsync(s, ct)).FindManagerWithout(Feature.FoundData) is not null)
+        {
+            return;
+        }
+        ListServicesResponse all = await s.Control.ListServicesAsync(new(), cancellationToken: ct);
+        if (DowngradeCheck.WhyRefused(all.Services) is { } refusal)
+        {
+            throw new UserException(refusal);
+        }
     }
 
     private static async Task TellAsync(Session s, UpgradePlan plan, CancellationToken ct)

@@ -62,6 +62,7 @@ internal static class DrainCommand
                 $"{tied.Name} is pinned to volume {string.Join(", ", tied.Volumes)} on {name}: it stops without a replacement, and "
                 + $"starts again after 'swarmctl node activate {name}'"));
         }
+        Warn(s, drain.Warnings);
         if (s.Json)
         {
             s.WriteJson(drain);
@@ -83,9 +84,18 @@ internal static class DrainCommand
         NodeLoss loss =
             (await WhyCommands.Client(s).NodeLossAsync(new() { NodeId = nodeId }, cancellationToken: ct).OrUnsupportedAsync()).Nodes[0];
         s.WriteList(loss.Tasks, ["Task", "Outcome", "Node or Reason"], static t => [t.Name, WireNames.Of(t.Outcome), t.Detail]);
+        Warn(s, loss.Warnings);
         if (loss.StrandedTasks > 0)
         {
             s.Fail($"{UserText.Count(loss.StrandedTasks, "task")} would be left without a node, and {loss.MovedTasks} would move");
+        }
+    }
+
+    private static void Warn(Session s, IEnumerable<string> warnings)
+    {
+        foreach (string warning in warnings)
+        {
+            s.Around.Warn(OneLine.Of(warning));
         }
     }
 

@@ -51,7 +51,7 @@ internal static class PlanText
             }
         }
         WriteVolumes(output, plan.Volumes);
-        WriteFit(output, [.. plan.Objects.Select(static x => x.Plan).Where(static x => x.Fit is not null)]);
+        WriteFit(output, [.. plan.Objects.Select(static x => x.Plan).Where(static x => x.Fit is not null)], plan.Volumes);
 
         string[] Count(Action action, string what) => plan.Objects.Count(x => x.Action == action) is > 0 and int n ? [$"{n} {what}"] : [];
     }
@@ -74,6 +74,7 @@ internal static class PlanText
         {
             string where = volume switch
             {
+                { Fault.Length: > 0 } => $"its tasks will wait, because {volume.Fault}",
                 { Adopted: true } => $"found on {string.Join(", ", volume.Nodes)}; its tasks use that data, and stay there",
                 { Nodes.Count: > 0 } => $"on {string.Join(", ", volume.Nodes)}",
                 { Pinned: true } => "new; it stays on the node of its first task",
@@ -83,11 +84,11 @@ internal static class PlanText
         }
     }
 
-    private static void WriteFit(TextWriter output, List<SpecPlan> services)
+    private static void WriteFit(TextWriter output, List<SpecPlan> services, IEnumerable<PlannedVolume> volumes)
     {
         List<SpecPlan> lacking = [.. services.Where(static x => x.Fit.Reason is not null)];
         lacking.ForEach(x => output.WriteLine(OneLine.Of($"{x.Name}: {PlannedChange.Shortage(x.Fit)}")));
-        if (services.Count > 0 && lacking.Count == 0)
+        if (services.Count > 0 && lacking.Count == 0 && volumes.All(static volume => volume.Fault.Length == 0))
         {
             output.WriteLine("All tasks fit.");
         }

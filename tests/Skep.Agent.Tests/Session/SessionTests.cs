@@ -53,6 +53,23 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_node_that_is_refused_as_a_clone_stops_its_tasks_and_ends()
+    {
+        Welcome();
+        SwarmTask task = NewTask();
+        _manager.Assign(Complete.Complete, "", "1", FakeManager.Give(task));
+        var agent = new RunningAgent(_manager);
+        await _manager.UntilReportedAsync(task.Id, TaskState.Running);
+
+        _manager.OnSession = static () => StatusCode.AlreadyExists;
+        _manager.Messages.Writer.Complete();
+
+        await Assert.ThrowsAsync<NodeClonedException>(() => agent.Ended.WaitAsync(FakeManager.Timeout));
+        Assert.Contains(agent.Executor.Calls.All, static call => call.Contains("shutdown", StringComparison.Ordinal));
+        Directory.Delete(agent.Directory, recursive: true);
+    }
+
+    [Fact]
     public async Task The_first_heartbeat_goes_out_immediately_and_the_next_after_the_period()
     {
         var time = new FakeTimeProvider();

@@ -16,11 +16,16 @@ export function DrainPreview({ nodeId }: { nodeId?: string }) {
   const loss = response?.nodes?.[0];
   if (!loss) return <Pending error={error} />;
   return (
-    <div class={`note stack ${loss.stranded_tasks ? "warning" : "good"}`}>
+    <div class={`note stack ${loss.stranded_tasks || loss.warnings ? "warning" : "good"}`}>
       <b>
         {counted(loss.moved_tasks, "task")} would move, and {loss.stranded_tasks ?? "none"} would be left without a node.
       </b>
       <Stranded loss={loss} />
+      {loss.warnings?.map((warning) => (
+        <p key={warning}>
+          <State tone="warning">{warning}</State>
+        </p>
+      ))}
     </div>
   );
 }

@@ -19,6 +19,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     private static readonly TimeSpan RemovalInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly VolumeSizes _sizes = new(services.Options.Time, services.Logger);
+    private readonly ComposeVolumes _compose = new();
 
     public async Task<VolumeDirectory?> FindAsync(string name, CancellationToken ct) =>
         await SendAsync(HttpMethod.Get, PathOf(name), null, ct) switch
@@ -42,10 +43,12 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     public async Task<VolumeReport> ListAsync(CancellationToken ct)
     {
         JsonObject? response = await SendAsync(HttpMethod.Get, "/volumes", null, ct);
+        List<EngineVolume> all = [.. (response?["Volumes"] as JsonArray ?? []).Select(static json => new EngineVolume(json!))];
+        Dictionary<string, ComposeMount> ofCompose = await FindComposeVolumesAsync(all, ct);
         List<EngineVolume> named =
         [
-            .. (response?["Volumes"] as JsonArray ?? []).Select(static json => new EngineVolume(json!))
-                .Where(static volume => volume.IsReported).OrderBy(static volume => volume.Name, StringComparer.Ordinal),
+            .. all.Where(volume => volume.IsReported || ofCompose.ContainsKey(volume.Name))
+                .OrderBy(static volume => volume.Name, StringComparer.Ordinal),
         ];
         List<EngineVolume> reported = [.. named.Take(NamedVolumes.MaxReported)];
         Dictionary<string, string> writers = reported.Count == 0 ? [] : await ForeignWritersAsync(new(), ct);
@@ -53,7 +56,8 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         var report = new VolumeReport { IsTruncated = named.Count > reported.Count };
         foreach (EngineVolume volume in reported)
         {
-            report.Volumes.Add(await InspectAsync(volume, writers, ct));
+            DiskVolume disk = await InspectAsync(volume, writers, ct);
+            report.Volumes.Add(new DiskVolume(disk) { Compose = ofCompose.GetValueOrDefault(volume.Name) });
         }
         return report;
     }
@@ -150,6 +154,13 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
             disk.SizeBytes = size;
         }
         return disk;
+    }
+
+    private async Task<Dictionary<string, ComposeMount>> FindComposeVolumesAsync(List<EngineVolume> volumes, CancellationToken ct)
+    {
+        HashSet<string> anonymous = [.. volumes.Select(static volume => volume.Name).Where(NamedVolumes.IsAnonymous)];
+        var ofCompose = new ContainersListParameters { All = true, Filters = Filters(("label", ComposeVolumes.ProjectLabel)) };
+        return _compose.Update(anonymous.Count == 0 ? [] : await ListAsync(ofCompose, ct), anonymous);
     }
 
     private async Task CheckNoUserAsync(string name, Func<ContainerListResponse, bool> counts, CancellationToken ct)

@@ -35,6 +35,33 @@ public sealed class A_volume_whose_data_is_gone : CheckedCluster
     }
 
     [Fact]
+    public void Is_named_in_the_plan_of_a_stack()
+    {
+        _ = RebootWithoutDisk("n1");
+        Run(5);
+
+        PlannedVolume planned = Assert.Single(StartDeployment(Database("db")).Plan.Volumes);
+
+        Assert.StartsWith("the data of volume data is missing on node n1", planned.Fault, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Is_released_to_a_cloned_disk_that_was_marked_as_superseded()
+    {
+        Run(5);
+        (Disks.Data[("n2", Data)], Disks.Identities[("n2", Data)]) = (Disks.Data[("n1", Data)], Disks.Identities[("n1", Data)]);
+        Run(5);
+        Assert.True(Disks.Identities[("n2", Data)].IsSuperseded);
+
+        _ = RebootWithoutDisk("n1");
+        Run(5);
+        Written[Data] = Disks.Data[("n2", Data)];
+        await ReleaseAsync(to: "n2");
+
+        AssertWritesOn("n2");
+    }
+
+    [Fact]
     public void Is_neither_backed_up_nor_moved_but_its_snapshots_are_listed()
     {
         RebootWithoutDisk("n1");

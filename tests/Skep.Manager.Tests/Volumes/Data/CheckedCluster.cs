@@ -82,6 +82,9 @@ public abstract class CheckedCluster : OperationCluster
     protected ServiceExplanation Why(string service = Db) =>
         _why.WhyService(new() { Service = service }, StackCluster.Call).GetAwaiter().GetResult().Service;
 
+    protected NodeLoss PreviewDrain(string node) =>
+        _why.NodeLoss(new() { NodeId = node }, StackCluster.Call).GetAwaiter().GetResult().Nodes[0];
+
     /// <summary>Ends the tasks of a node, as a reboot does, and takes its copy away.</summary>
     /// <returns>What brings the copy back.</returns>
     protected Action RebootWithoutDisk(string node)

@@ -19,6 +19,17 @@ public sealed class Volumes_from_before_the_cluster : CheckedCluster
     }
 
     [Fact]
+    public void Do_not_fit_in_a_plan_if_their_node_is_drained()
+    {
+        Leave("n3", 7);
+        Cluster.Drain("n3");
+
+        WillFitResponse fit = StartDeployment(Database("db")).Plan.Of("db").Fit;
+
+        Assert.Contains("volume data is on node n3, which is drained", fit.Reason.Summary, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Are_adopted_by_a_stack_also_if_they_got_their_data_a_moment_ago()
     {
         Leave("n3", 0);

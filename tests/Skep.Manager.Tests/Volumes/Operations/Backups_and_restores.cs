@@ -10,6 +10,8 @@ namespace Skep.Manager.Tests.Volumes;
 
 public sealed class Backups_and_restores : OperationCluster
 {
+    private const uint SnapshotsKept = 7;
+
     [Theory]
     [InlineData(StepAction.OpenRepository, false)]
     [InlineData(StepAction.BackUp, true)]
@@ -154,8 +156,12 @@ public sealed class Backups_and_restores : OperationCluster
 
         Assert.Empty(Disks.Snapshots);
         Assert.Matches("is suspended, because the volume was released", Assert.Single(Problems));
-        Assert.Equal("", Finish(Backup()));
+        Assert.Equal("", Finish(BackupAsScheduled()));
         Assert.Empty(Problems);
+        Assert.Equal("", Finish(BackupAsScheduled()));
+        Assert.Equal([0u, SnapshotsKept], Disks.KeptByPrune);
+
+        VolumeOperation BackupAsScheduled() => Request(static (api, call) => api.Backup(new() { Volume = "data" }, call));
     }
 
     [Theory]
@@ -292,5 +298,10 @@ public sealed class Backups_and_restores : OperationCluster
         Request((api, call) => api.Restore(new(request) { Repository = Repository }, call));
 
     private BackupSchedule Schedule(string schedule, string location = "/mnt/backup") => Request((api, call) => api.SetSchedule(
-        new() { Schedule = schedule, Backup = new() { Volume = "data", Repository = new(Repository) { Location = location } } }, call));
+        new()
+        {
+            Schedule = schedule,
+            Backup = new() { Volume = "data", Keep = SnapshotsKept, Repository = new(Repository) { Location = location } },
+        },
+        call));
 }

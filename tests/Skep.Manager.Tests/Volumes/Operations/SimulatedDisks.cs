@@ -19,6 +19,9 @@ internal sealed class SimulatedDisks(TimeProvider time)
     /// <summary>The contents of the verified snapshots; -1 for one whose volume changed while it was read.</summary>
     public List<long> Snapshots { get; } = [];
 
+    /// <summary>How many snapshots each pruning was to keep; 0 for all.</summary>
+    public List<uint> KeptByPrune { get; } = [];
+
     /// <summary>Runs before each step, to fail or delay it.</summary>
     public Func<StepAction, CancellationToken, Task> BeforeStep { get; set; } = static (_, _) => Task.CompletedTask;
 
@@ -132,6 +135,9 @@ internal sealed class SimulatedDisks(TimeProvider time)
                     break;
                 case StepAction.Verify:
                     disks.Snapshots.Add(_staged);
+                    break;
+                case StepAction.Prune:
+                    disks.KeptByPrune.Add(step.Keep);
                     break;
                 case StepAction.Fetch:
                     _staged = disks.Snapshots[^1];

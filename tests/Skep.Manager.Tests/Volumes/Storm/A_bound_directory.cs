@@ -72,7 +72,7 @@ public sealed class A_bound_directory : AgentCluster
     });
 
     [Fact]
-    public Task The_same_server_on_the_same_bind_in_another_stack_gets_a_warning() => RunAsync(() =>
+    public Task The_same_server_on_the_same_bind_outside_the_stack_gets_a_warning() => RunAsync(() =>
     {
         ServiceSpec earlier = _file.WithBind.Spec;
         earlier.Annotations = new() { Name = "old_uploads" };
@@ -81,6 +81,65 @@ public sealed class A_bound_directory : AgentCluster
         SpecProblem warning = Assert.Single(StartDeployment(_file.WithBind).Plan.Of("uploads").Warnings);
 
         Assert.StartsWith("service old_uploads already writes to directory /srv/files", warning.Message, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_renamed_stack_is_refused_until_the_earlier_one_has_stopped() => RunAsync(() =>
+    {
+        ServiceSpec earlier = _file.WithBind.Spec;
+        earlier.Annotations = new() { Name = "old_uploads", Labels = { [StackLabels.Namespace] = "old" } };
+        Cluster.Write(tx => tx.Create(new Service { Id = "old", Spec = earlier, SpecVersion = new() }));
+
+        string error = Assert.Single(StartDeployment(_file.WithBind).Plan.AllErrors());
+
+        Assert.Matches("^service old_uploads of another stack writes to directory /srv/files .* scale old_uploads=0$", error);
+        Cluster.Write(static tx => tx.Update(new Service(tx.Get<Service>("old")!) { Spec = { Replicated = { Replicas = 0 } } }));
+        Assert.Equal(Deployment.Types.State.Succeeded, Deploy(_file.WithBind).State);
+    });
+
+    [Theory]
+    [InlineData("copy")]
+    [InlineData("create")]
+    [InlineData("move")]
+    public Task A_new_path_with_data_on_another_node_is_not_created_and_each_advice_works(string advice) => RunAsync(() =>
+    {
+        const string Other = "/srv/other";
+        Deploy(_file.WithBind);
+        string home = NodeOfTask("uploads"), holder = Nodes.First(node => node != home);
+        Disks.Data[(holder, Other)] = Acknowledged["/other"] = 7;
+
+        Change("uploads", static spec =>
+        {
+            spec.Annotations.Labels[SkepLabels.BindCreate.Name] = Other;
+            spec.Task.Container.Mounts[0] = new() { Type = Mount.Types.Type.Bind, Source = Other, Target = "/other" };
+        });
+        Run(10);
+
+        Assert.False(Disks.Data.ContainsKey((home, Other)));
+        Assert.Matches($"{Other} is missing on node {home}, .* has data on {holder}.*skep.bind-node={holder}", AdviceFor("uploads"));
+        if (advice == "move")
+        {
+            Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = holder);
+        }
+        else
+        {
+            Disks.Data[(home, Other)] = Acknowledged["/other"] = advice == "copy" ? 7 : 0;
+        }
+        RunUntilWritten("/other");
+    });
+
+    [Fact]
+    public Task A_new_path_that_no_node_has_is_created() => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+
+        Change("uploads", static spec =>
+        {
+            spec.Annotations.Labels[SkepLabels.BindCreate.Name] = "/srv/other";
+            spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Bind, Source = "/srv/other", Target = "/other" });
+        });
+
+        RunUntilWritten("/other");
     });
 
     [Theory]
@@ -117,6 +176,10 @@ public sealed class A_bound_directory : AgentCluster
         Run(3);
 
         Assert.Contains("its next task may start on another", AdviceFor("uploads"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "service shop_uploads would restart without its data: it writes to directory /srv/files",
+            Assert.Single(PreviewDrain(NodeOfTask("uploads")).Warnings),
+            StringComparison.Ordinal);
     });
 
     [Fact]

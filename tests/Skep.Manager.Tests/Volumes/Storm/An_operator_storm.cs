@@ -64,7 +64,7 @@ public sealed class An_operator_storm : AgentCluster
         _random = new(seed);
         MoveIn();
         Action[] actions =
-            [Update, Rename, Scale, RollBack, MoveAVolume, MoveAndRestoreCluster, BackUp, BootWithoutDisk, DrainAndPrune];
+            [Update, Rename, Scale, RollBack, MoveAVolume, MoveAndRestoreCluster, BackUp, BootWithoutDisk, DrainAndPrune, Clone];
         for (int round = 0; round < Rounds; round++)
         {
             Choose(actions);
@@ -149,12 +149,17 @@ public sealed class An_operator_storm : AgentCluster
         IgnoreRefusal(() => Request((api, call) => api.Move(request, call)));
     }
 
-    private void MoveAndRestoreCluster()
+    private void BackUpClusterAndMove()
     {
         TakeClusterBackup();
         MoveAVolume();
         RunUntil(() => !HasOperation);
         RunAWhile();
+    }
+
+    private void MoveAndRestoreCluster()
+    {
+        BackUpClusterAndMove();
         RestoreFromClusterBackup();
     }
 
@@ -183,6 +188,22 @@ public sealed class An_operator_storm : AgentCluster
         // The user gives up what was written after the backup.
         Acknowledged[StormStack.DataPath] = Disks.Snapshots[^1];
         Cluster.Set(node, NodeSpec.Types.Availability.Active);
+    }
+
+    // A copy of a machine is refused under its old identity, and joins with a new one. Its volume then falls behind.
+    private void Clone()
+    {
+        if (_random.Next(2) == 0)
+        {
+            BackUpClusterAndMove();
+        }
+        string home = HomeOf(Data, StormStack.DataPath);
+        foreach (string clone in Nodes.Where(node => !Disks.Data.ContainsKey((node, Data))).Take(1))
+        {
+            Disks.Data[(clone, Data)] = Disks.Data[(home, Data)];
+            Disks.Identities[(clone, Data)] = Disks.Identities[(home, Data)];
+        }
+        ReportAll();
     }
 
     private void RestartEngine() => Agents[AnyNode()].Engine.KillAll();

@@ -29,6 +29,9 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
     /// <summary>A container that is not a task, and binds all directories.</summary>
     public string ForeignWriter { get; set; } = "";
 
+    /// <summary>The anonymous volumes of Compose's containers.</summary>
+    public Dictionary<string, ComposeMount> OfCompose { get; } = [];
+
     public IVolumeDirectories Volumes => this;
 
     public void NoteChange() => _onChange?.Invoke();
@@ -48,7 +51,7 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
 
     public Task<VolumeReport> ListAsync(CancellationToken ct) => thread.RunAsync(() => new VolumeReport
     {
-        Volumes = { disks.Data.Keys.Where(IsReported).Select(key => disks.Inspect(node, key.Volume)) },
+        Volumes = { disks.Data.Keys.Where(IsReported).Select(key => Describe(key.Volume)) },
     });
 
     public Task<List<BindSource>> InspectPathsAsync(IEnumerable<string> paths, CancellationToken ct) =>
@@ -91,7 +94,9 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
 
     public Task RemoveAsync(string name, CancellationToken ct) => throw new NotSupportedException();
 
+    private DiskVolume Describe(string volume) => new(disks.Inspect(node, volume)) { Compose = OfCompose.GetValueOrDefault(volume) };
+
     private bool IsReported((string Node, string Volume) key) =>
         key.Node == node && key.Volume is [not '/', ..] && (planted != PlantedFault.NothingReported || disks.Identities.ContainsKey(key))
-        && (!Specs.NamedVolumes.IsAnonymous(key.Volume) || disks.Identities.ContainsKey(key));
+        && (!Specs.NamedVolumes.IsAnonymous(key.Volume) || disks.Identities.ContainsKey(key) || OfCompose.ContainsKey(key.Volume));
 }

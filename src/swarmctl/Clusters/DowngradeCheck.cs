@@ -1,0 +1,50 @@
+using System.Text.RegularExpressions;
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Specs;
+using Skep.Specs.Labels;
+
+namespace Swarmctl.Clusters;
+
+/// <summary>Refuses a release that would start services without the data to which they are pinned. Pure.</summary>
+internal static partial class DowngradeCheck
+{
+    private const int MaxShown = 10;
+
+    /// <summary>Whether the package's file name, such as skep_0.3.0_amd64.deb, is that of such a release.</summary>
+    public static bool IgnoresPins(string path) =>
+        PackageName().Match(Path.GetFileName(path)) is { Success: true } name && !Feature.FoundData.IsIn(name.Groups[1].Value);
+
+    /// <returns>Null if no service depends on a pin.</returns>
+    public static string? WhyRefused(IEnumerable<Service> services)
+    {
+        List<string> fixes = [.. services.Select(static service => service.Spec).SelectMany(FixesFor).Order(StringComparer.Ordinal)];
+        if (fixes.Count == 0)
+        {
+            return null;
+        }
+        string more = fixes.Count > MaxShown ? $"\n  and {fixes.Count - MaxShown} more" : "";
+        return "that release would restart services without their data, because it ignores their pins. Change them first, in their "
+            + $"compose files too, or mark caches with the label {SkepLabels.Volumes.Name}={SkepLabels.PerNode}:\n  "
+            + string.Join("\n  ", fixes.Take(MaxShown)) + more;
+    }
+
+    private static IEnumerable<string> FixesFor(ServiceSpec spec)
+    {
+        string update = $"swarmctl service update {spec.Annotations.Name}";
+        foreach (KeptVolume kept in ImageVolumes.Of(spec))
+        {
+            yield return $"{update} --mount-add type=volume,source={kept.Name},target={UserText.Short(kept.Path)}";
+        }
+        if (HostBinds.NodeOf(spec) is { } nodeId && !(spec.Task.Placement?.Constraints ?? []).Any(OneNode().IsMatch))
+        {
+            yield return $"{update} --constraint-add node.id=={nodeId}";
+        }
+    }
+
+    [GeneratedRegex(@"^skep[_-](\d+\.\d+\.\d+)")]
+    private static partial Regex PackageName();
+
+    [GeneratedRegex(@"^\s*node\.(id|hostname)\s*==", RegexOptions.IgnoreCase)]
+    private static partial Regex OneNode();
+}

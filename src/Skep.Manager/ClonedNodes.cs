@@ -14,6 +14,7 @@ internal static class ClonedNodes
         + "one, stop the other, and follow its log. Otherwise delete its state directory and its volumes, and join it again";
 
     private const int MaxShown = 20;
+    private const int MaxEarlierBoots = 8;
 
     // A clone stops at its first refusal, so nothing tells the managers that it is gone.
     private static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
@@ -23,11 +24,11 @@ internal static class ClonedNodes
     private static StoredKind<StoredEarlierBoot> EarlierBoots { get; } = new("skep.earlier-boot.v1", StoredEarlierBoot.Parser);
 
     /// <summary>
-    /// Whether a node registers from the boot that its present one has succeeded. No machine returns to an earlier boot, so
+    /// Whether a node registers from a boot that its present one has succeeded. No machine returns to an earlier boot, so
     /// this one is the original, and was only cut off when a copy took its place.
     /// </summary>
     public static bool IsOriginal(IStoreView view, string nodeId, NodeDescription? offered) =>
-        BootOf(offered) is { } boot && EarlierBoots.Find(view, nodeId)?.BootId == boot;
+        BootOf(offered) is { } boot && EarlierBoots.Find(view, nodeId)?.BootIds.Contains(boot) == true;
 
     /// <summary>Call it before a registration replaces the node's description.</summary>
     public static void NoteBoot(WriteTransaction tx, string nodeId, NodeDescription? offered)
@@ -39,7 +40,8 @@ internal static class ClonedNodes
         }
         else if (IsOtherBoot(node, offered))
         {
-            EarlierBoots.Put(tx, nodeId, new() { BootId = BootOf(node!.Description) });
+            IEnumerable<string> earlier = EarlierBoots.Find(tx, nodeId)?.BootIds ?? [];
+            EarlierBoots.Put(tx, nodeId, new() { BootIds = { earlier.Append(BootOf(node!.Description)!).TakeLast(MaxEarlierBoots) } });
         }
     }
 

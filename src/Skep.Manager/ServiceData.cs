@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
@@ -41,9 +42,18 @@ internal static class ServiceData
     /// Whether a task has started without volumes that its service had kept already. Only a leader of an earlier release
     /// lets that happen. What the task has written since is the newer data.
     /// </summary>
-    public static bool HasStartedWithoutKept(IStoreView view, SwarmTask task) => task.Observed() >= TaskState.Running
-        && Stored.Find(view, task.ServiceId)?.KeptAt is { } keptAt && task.Meta?.CreatedAt > keptAt
-        && task.Spec.Container?.Mounts.Any(ImageVolumes.IsOne) == false;
+    public static bool HasStartedWithoutKept(IStoreView view, SwarmTask task)
+    {
+        Timestamp? keptAt = Stored.Find(view, task.ServiceId)?.KeptAt;
+        if (keptAt is null || task.Observed() < TaskState.Running || !(task.Meta?.CreatedAt > keptAt))
+        {
+            return false;
+        }
+
+        // Further replicas start without them by design.
+        return ImageVolumes.Of(view.Get<Service>(task.ServiceId)?.Spec)
+            .Any(kept => kept.Slot == task.Slot && !ImageVolumes.MountsPath(task.Spec, kept.Path));
+    }
 
     /// <summary>The paths of the image whose data is deleted with each task.</summary>
     public static List<string> UnkeptPaths(IStoreView view, Service service)

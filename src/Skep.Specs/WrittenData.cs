@@ -10,7 +10,9 @@ public static class WrittenData
 {
     /// <summary>The data of a spec, each with its path in the task. Binds count only with one replica.</summary>
     public static IEnumerable<(string Data, string Target)> Of(ServiceSpec? spec) =>
-        NamedVolumes.WrittenBy(spec).Concat(spec?.Replicated is { Replicas: 1 } ? DirectoriesOf(spec.Task) : []);
+        NamedVolumes.WrittenBy(spec)
+            .Concat(spec?.Replicated is { Replicas: 1 } ? DirectoriesOf(spec.Task) : [])
+            .Concat(spec?.Replicated is { Replicas: > 0 } ? ImageVolumes.Of(spec).Select(static kept => (kept.Name, kept.Path)) : []);
 
     public static IEnumerable<(string Data, string Target)> Of(SwarmTask task) =>
         NamedVolumes.WrittenBy(task).Concat(DirectoriesOf(task.Spec));

@@ -14,8 +14,12 @@ namespace Skep.Manager.Stacks;
 /// under Compose, or under its earlier name. Nothing proves that it is the same, so the user has to name the volume. Pure.
 /// </summary>
 /// <param name="ofCompose">See <see cref="FoundVolumes.OfCompose"/>. It is read only for a new service.</param>
-internal sealed class InheritedVolumes(ResolvedStack stack, Lazy<ILookup<string, FoundCopy>> ofCompose)
+internal sealed class InheritedVolumes(ResolvedStack stack, LabelScope scope, Lazy<ILookup<string, FoundCopy>> ofCompose)
 {
+    // The project may be someone else's, and such a caller may neither list nor mount its volumes.
+    private const string NeedsClusterRole = "a project of Compose has data for a service with this name: choose another name, or ask an "
+        + "operator of the whole cluster to deploy it";
+
     private readonly HashSet<string> _mounted =
         [.. stack.Services.SelectMany(static s => s.Spec.Task?.Container?.Mounts ?? []).Select(static mount => mount.Source)];
 
@@ -30,13 +34,19 @@ internal sealed class InheritedVolumes(ResolvedStack stack, Lazy<ILookup<string,
         {
             return warnings;
         }
-        foreach (Inheritance data in OfRenamed(service).Concat(OfCompose(service)).Where(data => !_mounted.Contains(data.Volume)))
+        List<Inheritance> ofContainers = [.. OfCompose(service).Where(IsUnmounted)];
+        if (ofContainers.Count > 0 && !scope.AllowsAll)
+        {
+            errors.Add("task.container.mounts", NeedsClusterRole, StatusCode.FailedPrecondition);
+            return warnings;
+        }
+        foreach (Inheritance data in OfRenamed(service).Where(IsUnmounted).Concat(ofContainers))
         {
             string path = UserText.Short(data.Path);
             string summary = $"it would start without the data that {data.Owner} has in {path}, an anonymous volume";
             string key = $"{service.Name[(service.Name.LastIndexOf('_') + 1)..]}-{Path.GetFileName(path)}";
             string keep = $"To keep the data, mount \"{key}:{path}\", and declare {key}: {{name: {data.Volume}, external: true}}";
-            if (ImageVolumes.MountsPath(service.Spec.Task, data.Path))
+            if (service.Spec.Task.Container.Mounts.Any(mount => TakesPlaceOf(data, mount)))
             {
                 warnings.Add($"{summary}. {keep}");
                 continue;
@@ -44,6 +54,8 @@ internal sealed class InheritedVolumes(ResolvedStack stack, Lazy<ILookup<string,
             errors.Add("task.container.mounts", $"{summary}. {keep}. {data.StartEmpty}", StatusCode.FailedPrecondition);
         }
         return warnings;
+
+        bool IsUnmounted(Inheritance data) => !_mounted.Contains(data.Volume);
     }
 
     /// <summary>The warnings for a service that has left the file, about the volumes of its image that none takes over.</summary>
@@ -52,13 +64,17 @@ internal sealed class InheritedVolumes(ResolvedStack stack, Lazy<ILookup<string,
         where !_mounted.Contains(kept.Name)
         select $"its data from {UserText.Short(kept.Path)} stays in volume {kept.Name}, which no service of the file mounts";
 
+    // An anonymous volume in the file is the same mount that Compose has kept.
+    private static bool TakesPlaceOf(Inheritance data, Mount mount) =>
+        mount.Target.TrimEnd('/') == data.Path.TrimEnd('/') && mount is not { Type: Mount.Types.Type.Volume, Source: "" };
+
     private static bool IsSuccessor(ServiceSpec added, ServiceSpec leaving) =>
         ImageReference.ShareRepository(leaving.Task.Container.Image, added.Task.Container.Image)
         || WrittenData.Of(leaving).Intersect(WrittenData.Of(added)).Any();
 
     private IEnumerable<Inheritance> OfRenamed(ResolvedService service) =>
         from leaving in _leaving
-        where IsSuccessor(service.Spec, leaving.Spec)
+        where scope.Allows(leaving.Spec.Annotations) && IsSuccessor(service.Spec, leaving.Spec)
         let name = StackObjects.NameOf(leaving)
         from kept in ImageVolumes.Of(leaving.Spec)
         select new Inheritance(kept.Name, kept.Path, $"service {name}", $"To start empty, first run swarmctl service rm {name}");
@@ -69,7 +85,8 @@ internal sealed class InheritedVolumes(ResolvedStack stack, Lazy<ILookup<string,
             copy.Disk.Name,
             copy.Disk.Compose.Path,
             $"its container of Compose on node {copy.NodeName}",
-            $"To start empty, delete that volume, or add {SkepLabels.Volumes.Name}={SkepLabels.PerNode} to deploy.labels for a cache");
+            "If it has only a cache or the image's own files, delete it, "
+            + $"or add {SkepLabels.Volumes.Name}={SkepLabels.PerNode} to deploy.labels");
 
     private sealed record Inheritance(string Volume, string Path, string Owner, string StartEmpty);
 }

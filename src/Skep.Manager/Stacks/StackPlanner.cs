@@ -59,7 +59,7 @@ internal sealed class StackPlanner
         // Admission repeats the pin, and reports its errors.
         _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())));
         _run = new(store, fleet, cluster.Now, _scope, ct) { SpecAfter = SpecAfter };
-        _inherited = new(_stack, new(() => _run.Found.Value.OfCompose(all.List<Node>())));
+        _inherited = new(_stack, _scope, new(() => _run.Found.Value.OfCompose(all.List<Node>())));
         var deployment = new StoredDeployment
         {
             Stack = name,

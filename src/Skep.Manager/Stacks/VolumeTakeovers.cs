@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Why;
+using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Stacks;
@@ -93,11 +94,17 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, IEnumerab
             from other in written.Count > 0 ? _byNameInFile.Value[name] : []
             from mount in WrittenData.Of(other.Spec).Intersect(written)
             where ImageReference.ShareRepository(other.Spec.Task.Container.Image, service.Spec.Task.Container.Image)
+            where !WrittenData.IsDirectory(mount.Data) || MayJoin(service.Spec, other)
             let otherName = UserText.Short(StackObjects.NameOf(other))
             select $"service {otherName} of another stack writes to {WrittenData.Describe(mount.Data)} with the same image and path, "
                 + $"and two writers can corrupt it: stop it first with swarmctl service scale {otherName}=0";
         return reasons.FirstOrDefault();
     }
+
+    // A path is another directory on each node.
+    private bool MayJoin(ServiceSpec added, Service other) =>
+        HostBinds.NodeOf(other.Spec) is { } nodeId && cluster.Nodes.FirstOrDefault(node => node.Id == nodeId) is { } pinned
+        && Feasibility.Fits(TaskRequirements.Of(new Service { Spec = added }), new NodeState(pinned), FeasibilityFilters.Constraints);
 
     private static string? NameInFile(ServiceSpec spec) =>
         StackLabels.StackOf(spec.Annotations) is { } stack && spec.Annotations.Name.StartsWith($"{stack}_", StringComparison.Ordinal)

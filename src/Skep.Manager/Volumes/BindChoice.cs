@@ -18,7 +18,7 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
     /// <summary>The paths whose node no other service has settled.</summary>
     public List<string> OwnPaths => [.. Own.Select(static source => source.Path)];
 
-    public bool NeedsSearch => Own.Any() && (sharer is not null || !Own.Any(static source => source.HasData));
+    public bool NeedsSearch => Own.Any() && (sharer is not null || !Own.All(static source => source.HasData));
 
     private IEnumerable<BindSource> Own => local.Where(source => sharer?.Paths.Contains(source.Path) != true);
 
@@ -34,13 +34,24 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
             bool hasAll = holders.Count == 0 || holders.Exists(holder => holder.Node.Id == sharer.Node.Id);
             return hasAll ? (sharer.Node.Id, "") : AskToChoose([sharer.Node, .. holders.Select(static holder => holder.Node)]);
         }
-        return holders switch
+        if (holders.Count == 0)
         {
-            [] => StartEmpty(search),
-            [var only] => Adopt(only),
-            _ => AskToChoose(holders.Select(static holder => holder.Node)),
-        };
+            return StartEmpty(search);
+        }
+
+        // A directory of settings may have files on every node, and the one with the data only on one.
+        int pathsWithData = holders.SelectMany(PathsWithData).Distinct().Count();
+        List<BindHolder> complete = holders.FindAll(holder => PathsWithData(holder).Count() == pathsWithData);
+        if (complete.Find(holder => holder.Node.Id == here.Id) is { } own)
+        {
+            bool mayLackData = NeedsSearch && search.Silent.Count > 0;
+            return mayLackData ? StartEmpty(search) : Adopt(own);
+        }
+        return complete is [var only] ? Adopt(only) : AskToChoose(holders.Select(static holder => holder.Node));
     }
+
+    private static IEnumerable<string> PathsWithData(BindHolder holder) =>
+        holder.Sources.Where(static source => source.HasData).Select(static source => source.Path);
 
     private (string?, string) Adopt(BindHolder holder)
     {
@@ -64,17 +75,19 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
         }
         List<Node> unknown = [.. search.Silent, .. missing.Count > 0 ? search.Unchecked : []];
         return unknown.Count == 0 ? (here.Id, "") : Wait(
-            $"{Paths()} has no data on the nodes that were checked, but may have on {UserText.List(unknown.Select(NodeNames.Of))}. "
+            $"{Paths(local.Where(static source => !source.HasData))} has no data on the nodes that were checked, "
+            + $"but may have on {UserText.List(unknown.Select(NodeNames.Of))}. "
             + $"To start empty on {NodeNames.Of(here)}",
             here.Id);
     }
 
     private (string?, string) AskToChoose(IEnumerable<Node> nodes) => Wait(
-        $"several nodes have data in {Paths()}: {UserText.List(nodes.Select(static n => $"{NodeNames.Of(n)} ({n.Id})"))}. Choose one",
+        $"several nodes have data in {Paths(local)}: {UserText.List(nodes.Select(static n => $"{NodeNames.Of(n)} ({n.Id})"))}. Choose one",
         "NODE_ID");
 
     private (string?, string) Wait(string reason, string nodeId) =>
         (null, $"waiting, because {reason}: {BindAdvice.SetNode(spec.Annotations.Name, nodeId)}");
 
-    private string Paths() => UserText.List(local.Select(static source => UserText.Short(source.Path)));
+    private static string Paths(IEnumerable<BindSource> sources) =>
+        UserText.List(sources.Select(static source => UserText.Short(source.Path)));
 }

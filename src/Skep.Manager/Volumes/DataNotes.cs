@@ -48,7 +48,7 @@ internal sealed class DataNotes(IStoreView view, Service service)
         IEnumerable<string> warnings =
             from id in view.TasksByNode(nodeId).Where(static t => t.IsWanted() && !t.HasEnded()).Select(static t => t.ServiceId).Distinct()
             let service = view.Get<Service>(id)
-            where service is not null && HostBinds.HasOneWriter(service.Spec)
+            where service is not null
             let notes = new DataNotes(view, service)
             from risk in notes.UnkeptVolumes().Concat(notes.UnpinnedBinds())
             select $"service {notes.Name} would restart without its data: {risk.Summary}. {risk.Mend}";

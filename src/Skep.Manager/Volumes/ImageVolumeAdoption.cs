@@ -49,13 +49,14 @@ internal static class ImageVolumeAdoption
         && ImageVolumes.Of(service.Spec).Any(kept => kept.Slot != task.Slot);
 
     /// <summary>Otherwise, scaling up again would give the volumes to a second task.</summary>
-    public static void WriteSlot(WriteTransaction tx, Node node, VolumeReport report)
+    public static void WriteSlot(WriteTransaction tx, Node node, VolumeReport report, Timestamp now)
     {
         if (HasChangedSlot(tx, node, report))
         {
             SwarmTask task = tx.Get<SwarmTask>(report.TaskId)!;
             Service service = tx.Get<Service>(task.ServiceId)!;
             SetLabel(tx, service, SkepLabels.Of(service).KeptVolumes.Select(kept => kept with { Slot = task.Slot }));
+            ServiceData.Change(tx, service, found => found.KeptAt = now);
         }
     }
 
@@ -89,9 +90,9 @@ internal static class ImageVolumeAdoption
     }
 
     // Their node then marks them as superseded, so a restored cluster does not return to them.
-    private static void ReleaseKept(WriteTransaction tx, Service service, Timestamp now)
+    private static void Release(WriteTransaction tx, Service service, List<KeptVolume> replaced, Timestamp now)
     {
-        foreach (KeptVolume kept in SkepLabels.Of(service).KeptVolumes)
+        foreach (KeptVolume kept in replaced)
         {
             if (StoredVolumes.Find(tx, kept.Name) is { Hold: null } volume && volume.CopyFor(service.Spec.Annotations.Name) is { } copy)
             {
@@ -106,10 +107,14 @@ internal static class ImageVolumeAdoption
     // The orchestrator replaces the service's other tasks, which lack the mounts.
     private static void Keep(WriteTransaction tx, Service service, SwarmTask task, Node node, List<ImageVolume> written, Timestamp now)
     {
-        bool isNewer = ServiceData.HasStartedWithoutKept(tx, task);
-        List<KeptVolume> kept = isNewer ? [] : [.. SkepLabels.Of(service).KeptVolumes];
+        List<ImageVolume> added = written.FindAll(volume => StoredVolumes.Find(tx, volume.Name) is null);
+        List<KeptVolume> kept = [.. SkepLabels.Of(service).KeptVolumes];
+        List<KeptVolume> replaced = ServiceData.HasStartedWithoutKept(tx, task)
+            ? kept.FindAll(earlier => added.Exists(volume => volume.Path == earlier.Path))
+            : [];
+        kept.RemoveAll(replaced.Contains);
         int known = kept.Count;
-        foreach (ImageVolume volume in written.Where(volume => StoredVolumes.Find(tx, volume.Name) is null))
+        foreach (ImageVolume volume in added)
         {
             // Another task was first if this one's node was down. The record keeps this data too, for a person to look at.
             bool isFirst = !kept.Exists(other => other.Path == volume.Path) && kept.Count < ImageVolumes.MaxPerService;
@@ -123,10 +128,7 @@ internal static class ImageVolumeAdoption
         {
             return;
         }
-        if (isNewer)
-        {
-            ReleaseKept(tx, service, now);
-        }
+        Release(tx, service, replaced, now);
         SetLabel(tx, service, kept);
         ServiceData.Change(tx, service, found =>
         {

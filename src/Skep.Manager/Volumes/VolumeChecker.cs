@@ -50,7 +50,7 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
         }
         if (store.Read(view => ImageVolumeAdoption.HasChangedSlot(view, node, report)))
         {
-            await store.UpdateAsync(tx => ImageVolumeAdoption.WriteSlot(tx, node, report), ct);
+            await store.UpdateAsync(tx => ImageVolumeAdoption.WriteSlot(tx, node, report, time.GetUtcNow().ToTimestamp()), ct);
         }
         var ofBinds = new VolumeInstructions();
         if (store.Read(view => BindReview.Of(view, node, report)) is { } binds)

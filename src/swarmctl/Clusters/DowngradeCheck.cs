@@ -3,6 +3,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Labels;
+using Swarmctl.Output;
 
 namespace Swarmctl.Clusters;
 
@@ -34,7 +35,9 @@ internal static partial class DowngradeCheck
         string update = $"swarmctl service update {spec.Annotations.Name}";
         foreach (KeptVolume kept in ImageVolumes.Of(spec))
         {
-            yield return $"{update} --mount-add type=volume,source={kept.Name},target={UserText.Short(kept.Path)}";
+            // Otherwise all replicas would write to it.
+            string replicas = NamedVolumes.HasOneTask(spec) ? "" : " --replicas 1";
+            yield return OneLine.Of($"{update}{replicas} --mount-add type=volume,source={kept.Name},target={kept.Path}");
         }
         if (HostBinds.NodeOf(spec) is { } nodeId && !(spec.Task.Placement?.Constraints ?? []).Any(OneNode().IsMatch))
         {

@@ -44,6 +44,8 @@ internal static class DrainCommand
         bool isDrained = node.Spec.Availability == NodeSpec.Types.Availability.Drain;
         if (s.Flags.GetValue(MoveVolumes))
         {
+            // The leader drains the node after the last move, also without this command.
+            Warn(s, (await PredictAsync(s, node.Id, ct)).Warnings);
             if (!await EvacuateAsync(s, request, detaches: s.Has(Detach) && wait is null, ct))
             {
                 return;
@@ -62,7 +64,7 @@ internal static class DrainCommand
                 $"{tied.Name} is pinned to volume {string.Join(", ", tied.Volumes)} on {name}: it stops without a replacement, and "
                 + $"starts again after 'swarmctl node activate {name}'"));
         }
-        Warn(s, drain.Warnings);
+        Warn(s, s.Flags.GetValue(MoveVolumes) ? [] : drain.Warnings);
         if (s.Json)
         {
             s.WriteJson(drain);
@@ -81,8 +83,7 @@ internal static class DrainCommand
         {
             throw new UserException("--dry-run cannot be combined with --move-volumes");
         }
-        NodeLoss loss =
-            (await WhyCommands.Client(s).NodeLossAsync(new() { NodeId = nodeId }, cancellationToken: ct).OrUnsupportedAsync()).Nodes[0];
+        NodeLoss loss = await PredictAsync(s, nodeId, ct);
         s.WriteList(loss.Tasks, ["Task", "Outcome", "Node or Reason"], static t => [t.Name, WireNames.Of(t.Outcome), t.Detail]);
         Warn(s, loss.Warnings);
         if (loss.StrandedTasks > 0)
@@ -90,6 +91,9 @@ internal static class DrainCommand
             s.Fail($"{UserText.Count(loss.StrandedTasks, "task")} would be left without a node, and {loss.MovedTasks} would move");
         }
     }
+
+    private static async Task<NodeLoss> PredictAsync(Session s, string nodeId, CancellationToken ct) =>
+        (await WhyCommands.Client(s).NodeLossAsync(new() { NodeId = nodeId }, cancellationToken: ct).OrUnsupportedAsync()).Nodes[0];
 
     private static void Warn(Session s, IEnumerable<string> warnings)
     {

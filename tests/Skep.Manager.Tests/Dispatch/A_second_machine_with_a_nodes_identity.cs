@@ -52,8 +52,10 @@ public sealed class A_second_machine_with_a_nodes_identity
         await using DispatchFixture f = await DispatchFixture.StartedAsync("n1");
         await f.OpenSession("n1", From("boot-1")).FirstAsync("registration");
         f.Pass(12);
+        await f.OpenSession("n1", From("first boot of the copy"), OtherAddress).FirstAsync("the copy's registration");
+        f.Pass(12);
         OpenStream<SessionMessage> copy = f.OpenSession("n1", From("boot-2", "db-copy"), OtherAddress);
-        await copy.FirstAsync("the copy's registration");
+        await copy.FirstAsync("the registration after its reboot");
 
         string session = (await f.OpenSession("n1", From("boot-1")).FirstAsync("the original's return")).SessionId;
 

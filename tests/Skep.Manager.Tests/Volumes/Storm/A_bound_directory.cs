@@ -86,15 +86,35 @@ public sealed class A_bound_directory : AgentCluster
     [Fact]
     public Task A_renamed_stack_is_refused_until_the_earlier_one_has_stopped() => RunAsync(() =>
     {
-        ServiceSpec earlier = _file.WithBind.Spec;
-        earlier.Annotations = new() { Name = "old_uploads", Labels = { [StackLabels.Namespace] = "old" } };
-        Cluster.Write(tx => tx.Create(new Service { Id = "old", Spec = earlier, SpecVersion = new() }));
+        CreateInStackOld();
 
         string error = Assert.Single(StartDeployment(_file.WithBind).Plan.AllErrors());
 
         Assert.Matches("^service old_uploads of another stack writes to directory /srv/files .* scale old_uploads=0$", error);
         Cluster.Write(static tx => tx.Update(new Service(tx.Get<Service>("old")!) { Spec = { Replicated = { Replicas = 0 } } }));
         Assert.Equal(Deployment.Types.State.Succeeded, Deploy(_file.WithBind).State);
+    });
+
+    [Fact]
+    public Task A_second_stack_from_the_same_file_may_run_on_another_node() => RunAsync(() =>
+    {
+        CreateInStackOld();
+
+        StackService elsewhere = _file.WithBind.With(static spec => spec.Task.Placement = new() { Constraints = { "node.id==n2" } });
+
+        Assert.Empty(StartDeployment(elsewhere).Plan.AllErrors());
+    });
+
+    [Fact]
+    public Task Settings_on_every_node_do_not_hide_where_the_data_is() => RunAsync(() =>
+    {
+        Array.ForEach(Nodes, node => Disks.Data[(node, "/srv/settings")] = Acknowledged["/settings"] = 1);
+        Disks.Data[("n3", StormStack.Directory)] = Acknowledged[StormStack.FilesPath] = 7;
+
+        Deploy(_file.WithBind.With(static spec =>
+            spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Bind, Source = "/srv/settings", Target = "/settings" })));
+
+        Assert.Equal("n3", NodeOfTask("uploads"));
     });
 
     [Theory]
@@ -244,4 +264,12 @@ public sealed class A_bound_directory : AgentCluster
         RunUntilWritten(StormStack.FilesPath);
         Assert.Empty(Problems);
     });
+
+    private void CreateInStackOld()
+    {
+        ServiceSpec earlier = _file.WithBind.Spec;
+        earlier.Annotations = new() { Name = "old_uploads", Labels = { [StackLabels.Namespace] = "old" } };
+        earlier.Annotations.Labels[SkepLabels.BindNode.Name] = "n1";
+        Cluster.Write(tx => tx.Create(new Service { Id = "old", Spec = earlier, SpecVersion = new() }));
+    }
 }

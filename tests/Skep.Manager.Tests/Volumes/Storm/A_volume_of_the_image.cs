@@ -80,6 +80,29 @@ public sealed class A_volume_of_the_image : AgentCluster
     });
 
     [Fact]
+    public Task A_further_replica_that_remains_after_scaling_down_does_not_replace_it() => RunAsync(() =>
+    {
+        Deploy(_file.Cache);
+        Run(5);
+        string home = NodeOfTask("cache");
+        KeptVolume kept = Assert.Single(ImageVolumes.Of(Cluster.Service(IdOf("cache")).Spec));
+        Cluster.Drain(home);
+        RunUntil(() => !Containers.Any());
+
+        // The replica has a volume of its own.
+        (long writes, Acknowledged[Cache]) = (Acknowledged[Cache], 0);
+        Change("cache", static spec => spec.Replicated.Replicas = 2);
+        RunUntilWritten(Cache);
+        Change("cache", static spec => spec.Replicated.Replicas = 1);
+        RunUntil(() => !Containers.Any());
+
+        Acknowledged[Cache] = writes;
+        Cluster.Set(home, NodeSpec.Types.Availability.Active);
+        RunUntilWritten(Cache);
+        Assert.Equal(kept.Name, Assert.Single(ImageVolumes.Of(Cluster.Service(IdOf("cache")).Spec)).Name);
+    });
+
+    [Fact]
     public Task Start_first_gets_a_warning_for_it_and_for_a_bind() => RunAsync(() =>
     {
         StackService[] services = [_file.Cache, _file.WithBind];

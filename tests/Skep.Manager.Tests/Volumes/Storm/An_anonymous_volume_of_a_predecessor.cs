@@ -41,6 +41,30 @@ public sealed class An_anonymous_volume_of_a_predecessor : AgentCluster
     });
 
     [Fact]
+    public Task Has_one_writer_when_the_earlier_file_undoes_a_failed_rename() => RunAsync(() =>
+    {
+        DeployCache();
+        string error = Assert.Single(StartDeployment(Renamed, prune: true).Plan.AllErrors());
+        Assert.Equal(Deployment.Types.State.Failed, Deploy([Follow(error, Renamed), Shop.Service("web", "crash")], prune: true).State);
+
+        StackService earlier = new(Shop.Service("cache", "cache:1")) { KeepsReplicas = true };
+        Assert.Equal(Deployment.Types.State.Succeeded, Deploy(earlier, prune: true).State);
+
+        RunUntilWritten(Cache);
+    });
+
+    [Fact]
+    public Task Is_not_replaced_by_an_anonymous_volume_in_the_file() => RunAsync(() =>
+    {
+        LeaveVolumeOfCompose();
+        var anonymous = new Mount { Type = Mount.Types.Type.Volume, Target = Cache };
+
+        StackPlan plan = StartDeployment(Shop.Service("cache").With(spec => spec.Task.Container.Mounts.Add(anonymous))).Plan;
+
+        Assert.Contains(OfCompose, Assert.Single(plan.AllErrors()), StringComparison.Ordinal);
+    });
+
+    [Fact]
     public Task Is_left_behind_by_a_cache() => RunAsync(() =>
     {
         LeaveVolumeOfCompose();

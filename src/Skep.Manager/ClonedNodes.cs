@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
+using Skep.Manager.Problems;
 using Skep.Store;
 using Skep.V1;
 
@@ -13,7 +14,6 @@ internal static class ClonedNodes
         "The refused swarmd has stopped, with its tasks. Find out which machine has the data that you need. If it is the refused "
         + "one, stop the other, and follow its log. Otherwise delete its state directory and its volumes, and join it again";
 
-    private const int MaxShown = 20;
     private const int MaxEarlierBoots = 8;
 
     // A clone stops at its first refusal, so nothing tells the managers that it is gone.
@@ -70,8 +70,13 @@ internal static class ClonedNodes
     public static List<StoredClone> Recent(IStoreLists view, DateTimeOffset now) =>
         [.. Kind.All(view).Select(static stored => stored.Value).Where(clone => IsRecent(clone, now)).OrderBy(static c => c.RefusedAt)];
 
-    public static List<string> ProblemsOf(IStoreLists view, DateTimeOffset now) =>
-        [.. Recent(view, now).TakeLast(MaxShown).Select(static clone => $"{SummaryOf(clone)}. {Advice}")];
+    public static IEnumerable<Problem> FindProblems(IStoreLists view, DateTimeOffset now) =>
+        from clone in Recent(view, now)
+        let text = new ProblemText(clone.NodeName, $"The {SummaryOf(clone)}", Advice, $"nodes/{clone.NodeId}")
+        {
+            Detail = $"{SummaryOf(clone)}. {Advice}",
+        }
+        select new Problem(ProblemKinds.Clone, clone.NodeId, ProblemSeverity.Warning, TimeSpan.Zero, () => text);
 
     public static string SummaryOf(StoredClone clone) =>
         $"machine {clone.CloneName} at {clone.CloneAddress} has the identity of node {clone.NodeName}, which is running at "

@@ -23,6 +23,7 @@ using Skep.Manager.Membership;
 using Skep.Manager.Metering;
 using Skep.Manager.Moves;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Problems;
 using Skep.Manager.Registries;
 using Skep.Manager.Roles;
 using Skep.Manager.Rollouts;
@@ -54,6 +55,7 @@ public sealed class ManagerParts : IAsyncDisposable
     private readonly IReadOnlyList<ManagerLoop> _leading;
     private readonly IReadOnlyList<ManagerLoop> _always;
     private readonly Action _noteElection;
+    private readonly ProblemList _problems = new();
 
     /// <summary>Creates all parts without starting them.</summary>
     /// <param name="services">The Raft groups of services, whose members must be the same as the managers.</param>
@@ -125,7 +127,7 @@ public sealed class ManagerParts : IAsyncDisposable
         var canaries = new CanarySupervisor(store, RouterHub.TrafficOfService, time, logs.CreateLogger<CanarySupervisor>());
         var poster = new AlertPoster(() => identity.Current.ClusterId, () => ConsoleUrl(), time);
         var alerts = new AlertParts(
-            store, () => FindingsOf(store), () => FindingsOf(members), incidentFile, poster, time, logs.CreateLogger<AlertParts>());
+            store, _problems.FindAll, () => FindQuorumProblems(members), incidentFile, poster, time, logs.CreateLogger<AlertParts>());
         Alerts = alerts.Service;
         Why = new WhyExplainer(store, waiting, fleet, time)
         {
@@ -136,7 +138,7 @@ public sealed class ManagerParts : IAsyncDisposable
             Paths = new(new NodeRequests(connections, time).SendAsync),
             TroubledStacks = () => StoredDeployments.Troubled(store),
             ScalingNotes = autoscaler.NotesOf,
-            AlertProblems = Alerts.Problems,
+            Problems = _problems,
             IsDiskFull = () => members.IsDiskFull,
         };
         Rollouts = new RolloutsService(store, Why, time);
@@ -176,6 +178,7 @@ public sealed class ManagerParts : IAsyncDisposable
         _noteElection = () => history.NoteElection(identity.Current.NodeId, members.View.Voters.Count());
         Lists = new ListsService(store, Why.Digest, NodeHealth, history);
         Usage = new UsageService(store, () => usage.Kept);
+        AddProblemSources(store, time);
         _always =
         [
             history,
@@ -214,7 +217,9 @@ public sealed class ManagerParts : IAsyncDisposable
             new PeriodicLoop(CanarySupervisor.Interval, () => canaries.StepAsync, time, logs.CreateLogger<CanarySupervisor>()),
             new PeriodicLoop(
                 RouteOutageRecorder.Interval,
-                () => new RouteOutageRecorder(store, HttpRoutes.UnreachablePorts, time, logs.CreateLogger<RouteOutageRecorder>()).StepAsync,
+                () => new RouteOutageRecorder(
+                    store, HttpRoutes.UnreachablePorts, RouterHub.TrafficOfService, time, logs.CreateLogger<RouteOutageRecorder>())
+                    .StepAsync,
                 time,
                 logs.CreateLogger<RouteOutageRecorder>()),
             new PeriodicLoop(Autoscaler.Interval, autoscaler.Begin, time, logs.CreateLogger<Autoscaler>()),
@@ -338,6 +343,10 @@ public sealed class ManagerParts : IAsyncDisposable
     /// <summary>Adds managers to the Raft group.</summary>
     public RaftMembershipService Membership { get; }
 
+    /// <summary>How many problems there are of each kind and severity. Only the leader knows them all.</summary>
+    public IEnumerable<KeyValuePair<(string Kind, ProblemSeverity Severity), int>> CountProblems() =>
+        _problems.FindListed().CountBy(static problem => (problem.Kind, problem.Severity));
+
     /// <summary>Starts the loops that run on every manager.</summary>
     public void Start()
     {
@@ -373,26 +382,26 @@ public sealed class ManagerParts : IAsyncDisposable
         await Images.DisposeAsync();
     }
 
-    private List<Finding> FindingsOf(ClusterStore store)
-    {
-        WhySnapshot cluster = Why.Digest.Snapshot();
-        return
-        [
-            .. ClusterFindings.OfNodes(store, cluster.Nodes, Managers.Describe(), cluster.Now),
-            .. ServiceFindings.Of(Why.Digest.Services(static _ => true), cluster),
-            .. ClusterFindings.OfDisks(NodeHealth.AllFullDisks(), cluster.Nodes),
-            .. ClusterFindings.OfVolumes(store.Read(VolumeFaults.All)),
-            .. ClusterFindings.OfClones(store.Read(view => ClonedNodes.Recent(view, cluster.Now))),
-            .. ClusterFindings.OfStreams(Streams, cluster.Nodes),
-            .. ClusterFindings.OfCertificates(HttpRoutes.TroubledCertificates()),
-            .. ClusterFindings.OfBackups(store.Read(BackupSchedules.WithGaps), cluster.Now),
-        ];
-    }
+    private void AddProblemSources(ClusterStore store, TimeProvider time) => _problems
+        .Add(() => ManagerProblems.OfMembers(Managers.Describe()))
+        .Add(() => NodeProblems.Find(store, Why.Digest, Managers.Describe()))
+        .Add(() => MachineProblems.OfDisks(NodeHealth.AllFullDisks()))
+        .Add(() => MachineProblems.OfNetworks(NodeHealth.NetworkFindings()))
+        .Add(() => MachineProblems.OfSilentNodes(store.CaptureLists().List<Node>()))
+        .Add(() => ClonedNodes.FindProblems(store.CaptureLists(), time.GetUtcNow()))
+        .Add(() => ServiceProblems.Find(Why.Digest))
+        .Add(() => DeploymentProblems.Find(store, Why.Digest))
+        .Add(() => store.Read(view => VolumeProblems.Find(view, time.GetUtcNow())))
+        .Add(() => Images.LastProblems)
+        .Add(HttpRoutes.FindProblems)
+        .Add(() => StreamsProblems.Find(Streams, store.CaptureLists().List<Node>()))
+        .Add(Alerts.FindProblems);
 
-    private IEnumerable<Finding> FindingsOf(GroupMembers members) => members.View switch
+    private IEnumerable<Problem> FindQuorumProblems(GroupMembers members) => members.View switch
     {
-        { LeaderId: 0 } => QuorumFindings.Of(Managers.Describe(), isLeaderDiskFull: false),
-        var view when view.LeaderId == view.SelfId && members.IsDiskFull => QuorumFindings.Of(Managers.Describe(), isLeaderDiskFull: true),
+        { LeaderId: 0 } => ManagerProblems.OfQuorum(Managers.Describe(), isLeaderDiskFull: false),
+        var view when view.LeaderId == view.SelfId && members.IsDiskFull =>
+            ManagerProblems.OfQuorum(Managers.Describe(), isLeaderDiskFull: true),
         _ => [],
     };
 }

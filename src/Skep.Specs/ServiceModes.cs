@@ -13,5 +13,5 @@ public static class ServiceModes
 
     /// <summary>Whether a task counts for its service. For a job, only the tasks of the current run do.</summary>
     public static bool IsCurrent(this Service service, SwarmTask task) =>
-        service.JobStatus is not { } job || task.JobIteration?.Index == (job.JobIteration?.Index ?? 0);
+        service.JobStatus is not { } job || (task.JobIteration?.Index ?? 0) == (job.JobIteration?.Index ?? 0);
 }

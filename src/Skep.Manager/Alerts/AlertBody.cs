@@ -12,7 +12,9 @@ internal sealed record Alert(Incident Incident, bool IsEnd, string ClusterId, st
     public string Status => IsEnd ? "resolved" : "firing";
 
     /// <summary>The same in every attempt.</summary>
-    public string Id => $"{Incident.Id}-{Status}";
+    public string Id => IsEnd || Incident.Escalations == 0 ? $"{Incident.Id}-{Status}" : $"{Incident.Id}-{Status}-{Incident.Escalations}";
+
+    public string Severity => Incident.Severity == ProblemSeverity.Critical ? "critical" : "warning";
 
     public string Link => ConsoleUrl is null ? "" : $"{ConsoleUrl}/#/{Incident.Page}";
 }
@@ -26,7 +28,7 @@ internal static class AlertBody
     public static string Of(Alert alert, AlertReceiver.Types.Type type, DateTimeOffset now) => type switch
     {
         AlertReceiver.Types.Type.Slack => Slack(alert).ToJsonString(),
-        AlertReceiver.Types.Type.Alertmanager => $"[{Alertmanager(alert, now).ToJsonString()}]",
+        AlertReceiver.Types.Type.Alertmanager => Alertmanager(alert, now).ToJsonString(),
         _ => Webhook(alert).ToJsonString(),
     };
 
@@ -35,6 +37,7 @@ internal static class AlertBody
         ["version"] = 1,
         ["incident_id"] = alert.Incident.Id,
         ["status"] = alert.Status,
+        ["severity"] = alert.Severity,
         ["cluster_id"] = alert.ClusterId,
         ["kind"] = alert.Incident.Kind,
         ["subject"] = alert.Incident.Subject,
@@ -50,12 +53,26 @@ internal static class AlertBody
     {
         Incident incident = alert.Incident;
         string what = $"{incident.Kind} {incident.Subject}: {incident.Summary}";
-        string text = new StringBuilder(alert.IsEnd ? $"Resolved, {what}" : $"Incident, {what}\nFix: {incident.Fix}")
+        string title = incident.Severity == ProblemSeverity.Critical ? "Incident (critical)" : "Incident";
+        string text = new StringBuilder(alert.IsEnd ? $"Resolved, {what}" : $"{title}, {what}\nFix: {incident.Fix}")
             .Replace("&", "&amp;").Replace("<", "&lt;").Replace(">", "&gt;").Replace("@", "@\u200b").ToString();
         return new() { ["text"] = $"{text}\n{$"{alert.Link} (incident {incident.Id})".TrimStart()}", ["mrkdwn"] = false };
     }
 
-    private static JsonObject Alertmanager(Alert alert, DateTimeOffset now)
+    // Alertmanager notifies of new labels only, so another severity is another alert, and the earlier one must end.
+    private static JsonArray Alertmanager(Alert alert, DateTimeOffset now)
+    {
+        DateTime end = alert.Incident.EndedAt?.ToDateTime() ?? (now + AlertmanagerLease).UtcDateTime;
+        JsonNode current = AlertmanagerAlert(alert, alert.Severity, end);
+        if (!alert.Incident.HasChangedSeverity)
+        {
+            return new(current);
+        }
+        string other = alert.Incident.Severity == ProblemSeverity.Critical ? "warning" : "critical";
+        return new(current, AlertmanagerAlert(alert, other, now.UtcDateTime));
+    }
+
+    private static JsonObject AlertmanagerAlert(Alert alert, string severity, DateTime end)
     {
         var body = new JsonObject
         {
@@ -69,8 +86,14 @@ internal static class AlertBody
             },
             ["annotations"] = new JsonObject { ["summary"] = alert.Incident.Summary, ["description"] = alert.Incident.Fix },
             ["startsAt"] = alert.Incident.StartedAt.ToDateTime(),
-            ["endsAt"] = alert.Incident.EndedAt?.ToDateTime() ?? (now + AlertmanagerLease).UtcDateTime,
+            ["endsAt"] = end,
         };
+
+        // An incident from an earlier release keeps its labels.
+        if (alert.Incident.Severity != ProblemSeverity.NoSeverity)
+        {
+            body["labels"]!["severity"] = severity;
+        }
         if (alert.Link.Length > 0)
         {
             body["generatorURL"] = alert.Link;

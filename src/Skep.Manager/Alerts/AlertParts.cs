@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Manager.Incidents;
 using Skep.Manager.Loops;
+using Skep.Manager.Problems;
 using Skep.Store;
 
 namespace Skep.Manager.Alerts;
@@ -9,13 +10,13 @@ namespace Skep.Manager.Alerts;
 /// <summary>The loops that record incidents and send their alerts, and their API.</summary>
 internal sealed class AlertParts
 {
-    /// <param name="ofCluster">The findings of the leader.</param>
-    /// <param name="ofManager">The findings that this manager reports by itself.</param>
+    /// <param name="ofCluster">The problems of the leader.</param>
+    /// <param name="ofManager">The problems that this manager reports by itself.</param>
     /// <param name="file">Where it keeps their incidents.</param>
     public AlertParts(
         ClusterStore store,
-        Func<IEnumerable<Finding>> ofCluster,
-        Func<IEnumerable<Finding>> ofManager,
+        Func<IEnumerable<Problem>> ofCluster,
+        Func<IEnumerable<Problem>> ofManager,
         string file,
         AlertPoster poster,
         TimeProvider time,
@@ -27,7 +28,7 @@ internal sealed class AlertParts
         LeaderLoops = [Recorder(shared, ofCluster), sender];
         Loops = [Recorder(own, ofManager), new AlertSender(store, own, poster, time, logger)];
 
-        PeriodicLoop Recorder(IIncidentLog log, Func<IEnumerable<Finding>> find) =>
+        PeriodicLoop Recorder(IIncidentLog log, Func<IEnumerable<Problem>> find) =>
             new(IncidentRecorder.Interval, () => new IncidentRecorder(log, find, time, logger).StepAsync, time, logger);
     }
 

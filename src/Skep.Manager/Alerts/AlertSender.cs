@@ -80,7 +80,7 @@ internal sealed partial class AlertSender(ClusterStore store, IIncidentLog log, 
         queue.Note(incident, error, Time.GetUtcNow());
 
         // While the store rejects the record, the message must not be sent again and again.
-        while (error is null && log.All().Any(s => s.Incident.Id == incident.Id && !DeliveredOf(s).Contains(receiver.Id)))
+        while (error is null && log.All().Any(s => IsSent(s) && !DeliveredOf(s).Contains(receiver.Id)))
         {
             try
             {
@@ -94,9 +94,15 @@ internal sealed partial class AlertSender(ClusterStore store, IIncidentLog log, 
 
         ICollection<string> DeliveredOf(StoredIncident stored) => isEnd ? stored.EndDelivered : stored.StartDelivered;
 
+        // If it has got worse meanwhile, another message is due.
+        bool IsSent(StoredIncident stored) => stored.Incident.Id == incident.Id && stored.Incident.Escalations == incident.Escalations;
+
         StoredIncident? Mark(StoredIncident? stored)
         {
-            DeliveredOf(stored ?? new()).Add(receiver.Id);
+            if (stored is not null && IsSent(stored))
+            {
+                DeliveredOf(stored).Add(receiver.Id);
+            }
             return stored;
         }
     }

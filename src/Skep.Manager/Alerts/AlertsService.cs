@@ -5,6 +5,7 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Incidents;
+using Skep.Manager.Problems;
 using Skep.Specs.Flags;
 using Skep.Store;
 using Skep.V1;
@@ -38,7 +39,8 @@ public sealed class AlertsService : V1.Alerts.AlertsBase
         var scope = new LabelScope(request.AnyLabel);
         IEnumerable<Incident> shown = Incidents.Where(i => request.WithEnded || i.EndedAt is null)
             .Where(i => scope.AllowsAll
-                || (i.Kind == Finding.Service && scope.Allows(_store.Read(view => view.Get<Service>(i.SubjectId))?.Spec.Annotations)))
+                || (i.Kind is ProblemKinds.Service or ProblemKinds.Route
+                    && scope.Allows(_store.Read(view => view.Get<Service>(i.SubjectId))?.Spec.Annotations)))
             .OrderBy(static i => i.EndedAt is not null).ThenByDescending(static i => i.StartedAt);
         return Task.FromResult(new ListIncidentsResponse { Incidents = { shown } });
     }
@@ -87,8 +89,16 @@ public sealed class AlertsService : V1.Alerts.AlertsBase
     public override async Task<ReceiverResponse> TestReceiver(ReceiverRequest request, ServerCallContext context)
     {
         StoredReceiver receiver = _store.Read(view => Get(view, request.Name));
-        Incident test = Finding.Text(receiver.Receiver.Name, "This is a test of the receiver", "Nothing needs fixing.", "alerts");
-        (test.Id, test.Kind) = (Ids.New(), "test");
+        var test = new Incident
+        {
+            Id = Ids.New(),
+            Kind = "test",
+            Subject = receiver.Receiver.Name,
+            Severity = ProblemSeverity.Warning,
+            Summary = "This is a test of the receiver",
+            Fix = "Nothing needs fixing.",
+            Page = "alerts",
+        };
 
         // Alertmanager resolves it by itself.
         (test.StartedAt, test.EndedAt) = (_time.GetUtcNow().ToTimestamp(), _time.GetUtcNow().AddMinutes(5).ToTimestamp());
@@ -97,8 +107,14 @@ public sealed class AlertsService : V1.Alerts.AlertsBase
             : new();
     }
 
-    internal IEnumerable<string> Problems() => Receivers.Where(static r => r.Error.Length > 0).Select(static r =>
-        $"{r.Name} lacks the alerts of {UserText.Count(r.Pending, "incident")}: {r.Error}; check it with swarmctl alert test {r.Name}");
+    // An incident about a receiver would be one more message that it lacks, and would keep itself open.
+    internal IEnumerable<Problem> FindProblems() =>
+        from receiver in Receivers
+        where receiver.Error.Length > 0
+        let summary = $"{receiver.Name} lacks the alerts of {UserText.Count(receiver.Pending, "incident")}"
+        let fix = $"check it with swarmctl alert test {receiver.Name}"
+        select new Problem(ProblemKinds.Receiver, receiver.Name, ProblemSeverity.Warning, null, () =>
+            new(receiver.Name, summary, fix, "alerts") { Detail = $"{summary}: {receiver.Error}; {fix}" });
 
     private static StoredReceiver Get(IStoreView view, string name) =>
         StoredReceivers.Kind.Find(view, KeyOf(name)) ?? throw Refusal.NotFound($"receiver {name} not found");

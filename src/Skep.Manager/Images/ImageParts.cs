@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Manager.Loops;
+using Skep.Manager.Problems;
 using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
@@ -13,12 +14,14 @@ public sealed record ImageCounts(int Images, int UnderReplicated, int Unavailabl
 /// <summary>A manager's services and loops for the cluster's images.</summary>
 public sealed class ImageParts : IAsyncDisposable
 {
+    private const int MaxLoggedProblems = 20;
+
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan FirstScrub = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan ScrubPeriod = TimeSpan.FromDays(1);
 
     private readonly CancellationTokenSource _stopping = new();
-    private List<string> _problems = [];
+    private List<Problem> _problems = [];
 
     internal ImageParts(ClusterStore store, BlobStore blobs, IImagePeers peers, ImageUses uses, TimeProvider time, ILogger logger)
     {
@@ -36,7 +39,7 @@ public sealed class ImageParts : IAsyncDisposable
         LeaderLoops =
         [
             new PeriodicImageLoop(Period, Period, () => new ImageCollector(store, uses, time, logger).CollectAsync, time, logger),
-            new PeriodicImageLoop(TimeSpan.FromSeconds(2), Period, () => ProblemsAsync, time, logger),
+            new PeriodicImageLoop(TimeSpan.FromSeconds(2), Period, () => FindProblemsAsync, time, logger),
         ];
     }
 
@@ -49,8 +52,8 @@ public sealed class ImageParts : IAsyncDisposable
     /// <summary>As of the last census.</summary>
     public ImageCounts Counts { get; private set; } = new(0, 0, 0);
 
-    /// <summary>The latest result of <see cref="ProblemsAsync"/>, which calls all managers.</summary>
-    internal IReadOnlyList<string> LastProblems => Volatile.Read(ref _problems);
+    /// <summary>The latest result of <see cref="FindProblemsAsync"/>, which calls all managers.</summary>
+    internal IReadOnlyList<Problem> LastProblems => Volatile.Read(ref _problems);
 
     /// <summary>The blobs that images need and this manager lacks.</summary>
     public int MissingBlobs => Replicator.MissingCount;
@@ -93,17 +96,20 @@ public sealed class ImageParts : IAsyncDisposable
 
     internal Task<ImageCensus> CensusAsync(CancellationToken ct) => ImageCensus.TakeAsync(Store, Peers, Blobs, ct);
 
-    /// <summary>The problems for <c>cluster status</c>. It also logs the new ones and updates <see cref="Counts"/>.</summary>
-    internal async Task<List<string>> ProblemsAsync(CancellationToken ct)
+    /// <summary>Takes a census. It logs the new problems, and updates <see cref="Counts"/>.</summary>
+    internal async Task<List<Problem>> FindProblemsAsync(CancellationToken ct)
     {
         ImageCensus census = await CensusAsync(ct);
         Counts = new(census.Images.Count, census.UnderReplicatedCount, census.UnavailableCount);
-        List<string> problems = census.Problems();
-        foreach (string problem in problems.Except(Interlocked.Exchange(ref _problems, problems)))
+        List<Problem> problems = census.FindProblems();
+        IReadOnlyList<Problem> earlier = Interlocked.Exchange(ref _problems, problems);
+        foreach (string problem in problems.Select(DetailOf).Except(earlier.Select(DetailOf)).Take(MaxLoggedProblems))
         {
             ImageLog.Problem(Logger, problem);
         }
         return problems;
+
+        static string DetailOf(Problem problem) => problem.Describe().Detail;
     }
 
     /// <summary>Why no node can fetch a task's image; null if it can, or if the image is not the cluster's.</summary>

@@ -1,14 +1,15 @@
 using System.Text;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Manager.Problems;
 using Skep.V1;
 
 namespace Skep.Manager.Incidents;
 
-/// <summary>Opens an incident when a finding has lasted, and ends it when the finding has stayed away. Pure.</summary>
+/// <summary>Opens an incident when a problem has lasted, and ends it when the problem has stayed away. Pure.</summary>
 /// <param name="startedAt">When this manager began to observe.</param>
 internal sealed class IncidentTracker(DateTimeOffset startedAt, Func<string> newId)
 {
-    /// <summary>Further findings of a kind in the same burst share one incident.</summary>
+    /// <summary>Further problems of a kind in the same burst share one incident.</summary>
     public const int MaxPerBurst = 20;
 
     /// <summary>How many ended incidents are kept.</summary>
@@ -20,6 +21,11 @@ internal sealed class IncidentTracker(DateTimeOffset startedAt, Func<string> new
 
     private static readonly TimeSpan BurstWindow = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan RepeatWindow = TimeSpan.FromHours(1);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
+
+    // Longer than a single restart.
+    private static readonly TimeSpan WorseTime = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan BetterTime = TimeSpan.FromMinutes(10);
 
     // Only the leader's memory has heartbeats and reports, so a new leader cannot tell yet that a problem is over.
     private static readonly TimeSpan ReportTime = TimeSpan.FromMinutes(1);
@@ -30,61 +36,126 @@ internal sealed class IncidentTracker(DateTimeOffset startedAt, Func<string> new
 
     private Dictionary<(string Kind, string SubjectId), DateTimeOffset> _foundSince = [];
     private Dictionary<string, DateTimeOffset> _quietSince = [];
+    private Dictionary<string, DateTimeOffset> _differsSince = [];
+    private DateTimeOffset _refreshedAt;
 
-    /// <summary>The incidents that open or end now.</summary>
-    public List<StoredIncident> Step(IReadOnlyList<StoredIncident> stored, IEnumerable<Finding> findings, DateTimeOffset now)
+    /// <summary>The incidents that open, change or end now.</summary>
+    public List<StoredIncident> Step(IReadOnlyList<StoredIncident> stored, IEnumerable<Problem> problems, DateTimeOffset now)
     {
         List<StoredIncident> open = [.. stored.Where(static s => s.Incident.EndedAt is null)];
-        HashSet<(string, string)> known = [.. open.Select(KeyOf)];
-        var found = findings.DistinctBy(static f => (f.Kind, f.SubjectId)).ToDictionary(static f => (f.Kind, f.SubjectId));
-        _foundSince = found.Where(static f => f.Value.Delay is not null)
+        var found = problems.OrderByDescending(static p => (p.AlertAfter is not null, p.Severity)).DistinctBy(KeyOf).ToDictionary(KeyOf);
+        _foundSince = found.Where(static f => f.Value.AlertAfter is not null)
             .ToDictionary(static f => f.Key, f => _foundSince.GetValueOrDefault(f.Key, now));
-        List<StoredIncident> changes = [];
-        foreach (IGrouping<string, Finding> kind in found.Where(f => !known.Contains(f.Key)).ToLookup(f => f.Key.Kind, f => f.Value))
+        List<StoredIncident> changes = Update(open, found, now);
+        HashSet<(string, string)> known = [.. open.Select(KeyOf)];
+        foreach (IGrouping<string, Problem> kind in found.Values.Where(p => !known.Contains(KeyOf(p))).ToLookup(static p => p.Kind))
         {
-            List<Incident> ofKind = [.. open.Select(static s => s.Incident).Where(i => i.Kind == kind.Key)];
-            DateTimeOffset? burstEnd = ofKind.Find(static i => i.SubjectId == Overflow)?.StartedAt.ToDateTimeOffset() + BurstWindow;
-            bool IsOfBurst(Finding f) => burstEnd is not null && (Since(f) < burstEnd || Since(f) < startedAt + ReportTime);
-
-            List<Finding> due = [.. kind.Where(f => now - Since(f) >= f.Delay && !IsOfBurst(f))];
-            int recent = ofKind.Count(i => now - i.StartedAt.ToDateTimeOffset() < BurstWindow);
-            int free = Math.Max(0, Math.Min(MaxPerBurst - recent, MaxOpenPerKind - ofKind.Count));
-            changes.AddRange(due.Take(free).Select(finding => Open(finding, stored, now)));
-            if (due.Count > free || kind.Any(IsOfBurst))
-            {
-                Finding rest = found[(kind.Key, Overflow)] = new(kind.Key, Overflow, null, () => Finding.Text(
-                    "(several)", $"More than {MaxPerBurst} incidents of this kind have begun", "See swarmctl cluster status", ""));
-                changes.AddRange(burstEnd is null ? [Open(rest, stored, now)] : []);
-            }
+            changes.AddRange(OpenDue(kind, stored, found, now));
         }
-        List<StoredIncident> quiet = open.FindAll(s => !found.ContainsKey(KeyOf(s))
-            && (KeyOf(s) is not ((Finding.Disk or Finding.Streams, _) or (_, ClusterFindings.Silence)) || now - startedAt >= ReportTime));
-        _quietSince = quiet.ToDictionary(static s => s.Incident.Id, s => _quietSince.GetValueOrDefault(s.Incident.Id, now));
-        changes.AddRange(quiet.Where(s => now - _quietSince[s.Incident.Id] >= QuietTimes[Math.Min(s.Repeats, QuietTimes.Length - 1)])
-            .Select(s => new StoredIncident(s) { Incident = { EndedAt = now.ToTimestamp() } }));
+        changes.AddRange(EndQuiet(open.FindAll(s => !found.ContainsKey(KeyOf(s))), now));
         return changes;
-
-        DateTimeOffset Since(Finding finding) => _foundSince.GetValueOrDefault((finding.Kind, finding.SubjectId), now);
     }
 
     /// <summary>The ended incidents that are no longer kept.</summary>
     public static IEnumerable<StoredIncident> Expired(IEnumerable<StoredIncident> stored) =>
         stored.Where(static s => s.Incident.EndedAt is not null).OrderByDescending(static s => s.Incident.EndedAt).Skip(MaxEnded);
 
-    private static (string, string) KeyOf(StoredIncident stored) => (stored.Incident.Kind, stored.Incident.SubjectId);
+    private static (string Kind, string SubjectId) KeyOf(StoredIncident stored) => (stored.Incident.Kind, stored.Incident.SubjectId);
+
+    private static (string Kind, string SubjectId) KeyOf(Problem problem) => (problem.Kind, problem.SubjectId);
+
+    private static ProblemSeverity AtLeastWarning(ProblemSeverity severity) => Problem.CriticalIf(severity == ProblemSeverity.Critical);
 
     // Nodes and users supply parts of these texts.
     private static string Plain(string text) =>
         string.Concat(text.EnumerateRunes().Take(MaxTextChars).Select(static r => Rune.IsControl(r) ? " " : r.ToString()));
 
-    private StoredIncident Open(Finding finding, IReadOnlyList<StoredIncident> stored, DateTimeOffset now)
+    private static Incident WithTextOf(Problem problem, Incident incident)
     {
-        Incident incident = finding.Describe();
-        (incident.Id, incident.Kind, incident.SubjectId) = (newId(), finding.Kind, finding.SubjectId);
-        incident.StartedAt = now.ToTimestamp();
-        (incident.Subject, incident.Summary, incident.Fix) = (Plain(incident.Subject), Plain(incident.Summary), Plain(incident.Fix));
-        StoredIncident? last = stored.Where(s => KeyOf(s) == (finding.Kind, finding.SubjectId)).MaxBy(static s => s.Incident.EndedAt);
+        ProblemText text = problem.Describe();
+        return new(incident) { Subject = Plain(text.Subject), Summary = Plain(text.Summary), Fix = Plain(text.Fix), Page = text.Page };
+    }
+
+    // It adds the shared incident of a burst to the problems that were found, so that it stays open.
+    private List<StoredIncident> OpenDue(
+        IGrouping<string, Problem> kind, IReadOnlyList<StoredIncident> stored, Dictionary<(string, string), Problem> found,
+        DateTimeOffset now)
+    {
+        List<Incident> ofKind = [.. stored.Select(static s => s.Incident).Where(i => i.EndedAt is null && i.Kind == kind.Key)];
+        DateTimeOffset? burstEnd = ofKind.Find(static i => i.SubjectId == Overflow)?.StartedAt.ToDateTimeOffset() + BurstWindow;
+        List<Problem> due = [.. kind.Where(p => now - Since(p) >= p.AlertAfter && !IsOfBurst(p))];
+        int recent = ofKind.Count(i => now - i.StartedAt.ToDateTimeOffset() < BurstWindow);
+        int free = Math.Max(0, Math.Min(MaxPerBurst - recent, MaxOpenPerKind - ofKind.Count));
+        List<StoredIncident> opened = [.. due.Take(free).Select(problem => Open(problem, stored, now))];
+        if (due.Count > free || kind.Any(IsOfBurst))
+        {
+            Problem rest = found[(kind.Key, Overflow)] = new(kind.Key, Overflow, kind.Max(static p => p.Severity), null, static () =>
+                new("(several)", $"More than {MaxPerBurst} incidents of this kind have begun", "See swarmctl cluster status", ""));
+            opened.AddRange(burstEnd is null ? [Open(rest with { IsReported = kind.Any(static p => p.IsReported) }, stored, now)] : []);
+        }
+        return opened;
+
+        DateTimeOffset Since(Problem problem) => _foundSince.GetValueOrDefault(KeyOf(problem), now);
+
+        bool IsOfBurst(Problem problem) => burstEnd is not null && (Since(problem) < burstEnd || Since(problem) < startedAt + ReportTime);
+    }
+
+    private StoredIncident Open(Problem problem, IReadOnlyList<StoredIncident> stored, DateTimeOffset now)
+    {
+        var incident = new Incident
+        {
+            Id = newId(),
+            Kind = problem.Kind,
+            SubjectId = problem.SubjectId,
+            Severity = AtLeastWarning(problem.Severity),
+            StartedAt = now.ToTimestamp(),
+        };
+        StoredIncident? last = stored.Where(s => KeyOf(s) == KeyOf(problem)).MaxBy(static s => s.Incident.EndedAt);
         bool repeats = now - last?.Incident.EndedAt.ToDateTimeOffset() < RepeatWindow;
-        return new() { Incident = incident, Repeats = repeats ? last!.Repeats + 1 : 0 };
+        return new()
+        {
+            Incident = WithTextOf(problem, incident),
+            Repeats = repeats ? last!.Repeats + 1 : 0,
+            IsReported = problem.IsReported,
+        };
+    }
+
+    // An incident follows its problem: it gets worse quickly, and better slowly, so that a flapping subject sends few messages.
+    private List<StoredIncident> Update(List<StoredIncident> open, Dictionary<(string, string), Problem> found, DateTimeOffset now)
+    {
+        bool refreshes = (now - _refreshedAt).Duration() >= RefreshInterval;
+        _refreshedAt = refreshes ? now : _refreshedAt;
+        (Dictionary<string, DateTimeOffset> before, _differsSince) = (_differsSince, []);
+        List<StoredIncident> changes = [];
+        foreach (StoredIncident stored in open)
+        {
+            if (found.GetValueOrDefault(KeyOf(stored)) is not { AlertAfter: not null, Severity: not ProblemSeverity.NoSeverity } problem)
+            {
+                continue;
+            }
+            Incident incident = refreshes ? WithTextOf(problem, stored.Incident) : stored.Incident;
+            if (problem.Severity != AtLeastWarning(incident.Severity))
+            {
+                DateTimeOffset since = _differsSince[incident.Id] = before.GetValueOrDefault(incident.Id, now);
+                bool isWorse = problem.Severity == ProblemSeverity.Critical;
+                if (now - since >= (isWorse ? WorseTime : BetterTime))
+                {
+                    incident = WithTextOf(problem, incident);
+                    (incident.Severity, incident.Escalations) = (problem.Severity, incident.Escalations + (isWorse ? 1u : 0));
+                    incident.HasChangedSeverity = true;
+                    _differsSince.Remove(incident.Id);
+                }
+            }
+            changes.AddRange(incident.Equals(stored.Incident) ? [] : [new(stored) { Incident = incident }]);
+        }
+        return changes;
+    }
+
+    private IEnumerable<StoredIncident> EndQuiet(List<StoredIncident> notFound, DateTimeOffset now)
+    {
+        List<StoredIncident> quiet = notFound.FindAll(s => !s.IsReported || now - startedAt >= ReportTime);
+        _quietSince = quiet.ToDictionary(static s => s.Incident.Id, s => _quietSince.GetValueOrDefault(s.Incident.Id, now));
+        return quiet.Where(s => now - _quietSince[s.Incident.Id] >= QuietTimes[Math.Min(s.Repeats, QuietTimes.Length - 1)])
+            .Select(s => new StoredIncident(s) { Incident = { EndedAt = now.ToTimestamp() } });
     }
 }

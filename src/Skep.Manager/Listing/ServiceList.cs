@@ -64,6 +64,7 @@ internal static class ServiceList
         row.Image = RowParts.ImageOf(s.Service.Spec.Task);
         row.Reason = s.HasConverged ? null : RowParts.InShort(explainer.ReasonFor(s));
         row.Headline = explainer.HeadlineOf(s, row.Reason);
+        row.IsDown = s.IsDown;
         row.Ports.Add(s.Service.Endpoint?.Ports ?? []);
         row.CreatedAt = s.Service.Meta.CreatedAt;
         row.UpdatedAt = s.Service.Meta.UpdatedAt;

@@ -1,11 +1,14 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Sites.Routers;
 using Skep.Specs;
+using Skep.Specs.Convergence;
 using Skep.Specs.Labels;
 using Skep.Specs.Notations;
 using Skep.V1;
+using ServiceSnapshot = Skep.Manager.Orchestration.ServiceSnapshot;
 
 namespace Skep.Manager.Rollouts;
 
@@ -41,22 +44,21 @@ internal sealed record CanaryVerdict(CanaryStep Step, string Message, bool IsHea
         bool hasOldErrors = canary.InheritsBaseline && now < started + TrafficMemory;
         if (traffic is not null && !hasOldErrors && ErrorRise(canary, service.Spec.Replicated.Replicas, traffic) is { } rise)
         {
-            return new(CanaryStep.RollBack, $"update rolled back: {rise}");
+            return new(CanaryStep.RollBack, UpdateMessages.RolledBackBecause(rise));
         }
         if (now >= started + policy.Deadline)
         {
-            return new(CanaryStep.RollBack, $"update rolled back: no promotion within {GoDuration.Format(policy.Deadline)}");
+            return new(CanaryStep.RollBack, UpdateMessages.RolledBackBecause($"no promotion within {GoDuration.Format(policy.Deadline)}"));
         }
         if (canary.Phase == StoredCanary.Types.Phase.Failed)
         {
             return new(CanaryStep.Wait, service.UpdateStatus.Message);
         }
         var check = new DirtyCheck(service);
-        List<SwarmTask> tasks =
-        [
-            .. snapshot.Tasks.Where(t => canary.Slots.Take((int)canary.Count).Contains(t.Slot) && t.DesiredState < TaskState.Remove
-                && !check.IsDirty(t, snapshot.NodeOf(t.NodeId))),
-        ];
+        List<SwarmTask> ofCanaries = [.. snapshot.Tasks.Where(t => canary.Slots.Take((int)canary.Count).Contains(t.Slot))];
+        IReadOnlyList<SlotProgress> slots = ServiceHealth.Evaluate(
+            HealthInputs.Capture(service, ofCanaries, t => snapshot.NodeOf(t.NodeId), (t, node) => !check.IsDirty(t, node))).View.Slots;
+        List<SwarmTask> tasks = ofCanaries.FindAll(t => t.DesiredState < TaskState.Remove && !check.IsDirty(t, snapshot.NodeOf(t.NodeId)));
         if (settings.OnFailure != UpdateConfig.Types.FailureAction.Continue && tasks.Find(
             t => t.Observed() is TaskState.Failed or TaskState.Rejected or TaskState.Complete && t.ReportedAt() >= started) is { } failed)
         {
@@ -64,9 +66,9 @@ internal sealed record CanaryVerdict(CanaryStep Step, string Message, bool IsHea
                 ? new(CanaryStep.RollBack, UpdateMessages.RolledBack(failed.Id))
                 : new(CanaryStep.Fail, UpdateMessages.Paused(failed.Id));
         }
-        List<SwarmTask> running = tasks.FindAll(t => t.IsWanted() && LostTasks.IsRunning(t, snapshot.NodeOf(t.NodeId)));
+        List<SwarmTask> running = [.. slots.Where(static slot => slot.State == SlotState.Done).Select(static slot => slot.Task)];
         DateTimeOffset since = running.Select(static t => t.ReportedAt()).Append(started).Max();
-        if (running.DistinctBy(static t => t.Slot).Count() < Math.Max(1, canary.Count) || now - since < settings.Monitor)
+        if (running.Count < Math.Max(1, canary.Count) || now - since < settings.Monitor)
         {
             return new(CanaryStep.Wait, UpdateMessages.CanariesStarting);
         }
@@ -82,13 +84,9 @@ internal sealed record CanaryVerdict(CanaryStep Step, string Message, bool IsHea
         return new(awaited is null ? CanaryStep.Promote : CanaryStep.Wait, $"{UpdateStates.CanaryPrefix}healthy, awaiting {awaited}", true);
     }
 
-    // Routers count errors by route. The excess over the baseline must be beyond chance, and above 5% of the canaries' share of requests.
-    private static string? ErrorRise(StoredCanary canary, ulong replicas, ServiceTraffic traffic)
-    {
-        double expected = canary.BaselineErrorRatio * traffic.Requests;
-        double ofCanaries = traffic.Requests * canary.Count / (canary.Count + (double)replicas);
-        return canary.HasBaselineErrorRatio && traffic.Errors - expected >= Math.Max(5 + (5 * Math.Sqrt(expected)), 0.05 * ofCanaries)
+    // Routers count errors by route, so the canaries have only their share of the requests.
+    private static string? ErrorRise(StoredCanary canary, ulong replicas, ServiceTraffic traffic) =>
+        canary.HasBaselineErrorRatio && traffic.HasErrorsAbove(canary.BaselineErrorRatio, canary.Count / (canary.Count + (double)replicas))
             ? FormattableString.Invariant($"errors rose from {canary.BaselineErrorRatio:0.#%} to {traffic.ErrorRatio:0.#%} of requests")
             : null;
-    }
 }

@@ -2,6 +2,8 @@ using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
+using Skep.Manager.Sites.Routers;
+using Skep.Specs.Routes;
 using Skep.Store;
 using Skep.V1;
 
@@ -9,47 +11,109 @@ namespace Skep.Manager.Rollouts;
 
 /// <summary>Stores the outages that routers report. The states of services and revisions follow from the store alone.</summary>
 /// <param name="unreachablePorts">By the service's ID.</param>
+/// <param name="trafficOf">The same.</param>
 internal sealed partial class RouteOutageRecorder(
-    ClusterStore store, Func<Dictionary<string, uint>> unreachablePorts, TimeProvider time, ILogger logger)
+    ClusterStore store, Func<Dictionary<string, uint>> unreachablePorts, Func<string, ServiceTraffic> trafficOf, TimeProvider time,
+    ILogger logger)
 {
+    private const int PercentStep = 10;
+
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     // A new leader cannot tell that an outage is over until the routers have reconnected.
     private static readonly TimeSpan ReportTime = TimeSpan.FromSeconds(30);
 
     private readonly long _started = time.GetTimestamp();
+    private Dictionary<string, ErrorWatch> _watches = [];
 
     public async Task StepAsync(CancellationToken ct)
     {
         ulong version = store.Version;
         Dictionary<string, uint> ports = unreachablePorts();
+        Dictionary<string, uint> errors = ObserveErrors();
         List<string> known = time.GetElapsedTime(_started) < ReportTime ? [] : store.Read(view => RouteOutages.Stored.Keys(view).ToList());
-        foreach (string id in ports.Keys.Union(known))
+        foreach (string id in ports.Keys.Union(errors.Keys).Union(known))
         {
-            (Service? service, StoredRouteOutage? stored, StoredRouteOutage? outage) = store.Read(
-                view => (view.Get<Service>(id), RouteOutages.Stored.Find(view, id), OutageOf(view, id, ports.GetValueOrDefault(id))));
+            (Service? service, StoredRouteOutage? stored, StoredRouteOutage? outage) = store.Read(view => (
+                view.Get<Service>(id),
+                RouteOutages.Stored.Find(view, id),
+                OutageOf(view, id, ports.GetValueOrDefault(id), errors.GetValueOrDefault(id))));
 
-            // The ports say nothing about a spec that was deployed after they were read.
-            if (Equals(stored, outage) || service?.Meta.Version.Index > version)
+            // The reports say nothing about a spec that was deployed after they were read.
+            if (IsSame(stored, outage) || service?.Meta.Version.Index > version)
             {
                 continue;
             }
             await store.UpdateAsync(tx => Write(tx, id, outage), ct);
             if (outage is not null && stored is null)
             {
-                LogOutage(logger, service!.Spec.Annotations.Name, outage.Port);
+                string name = service!.Spec.Annotations.Name, summary = RouteOutages.Explain(outage, name).Summary;
+                LogOutage(logger, name, summary);
             }
         }
     }
 
-    private static StoredRouteOutage? OutageOf(IStoreView view, string id, uint port)
+    // The percentage changes with each report, and a small change is not worth a commit.
+    private static bool IsSame(StoredRouteOutage? stored, StoredRouteOutage? outage)
     {
-        if (port == 0 || view.Get<Service>(id) is not { } service)
+        if (stored is null || outage is null)
+        {
+            return stored == outage;
+        }
+        return (stored.Port, stored.Revision) == (outage.Port, outage.Revision)
+            && Math.Abs((int)stored.ErrorPercent - (int)outage.ErrorPercent) < PercentStep;
+    }
+
+    private static ulong RevisionOf(IStoreView view, string id) => ServiceRevisions.Stored.Find(view, id)?.Revisions[0].Number ?? 0;
+
+    private Dictionary<string, uint> ObserveErrors()
+    {
+        List<string> routed =
+            [.. store.CaptureLists().List<Service>().Where(static s => ServiceRoutes.MayHave(s.Spec)).Select(static s => s.Id)];
+        _watches = routed.ToDictionary(static id => id, id => _watches.GetValueOrDefault(id) ?? new());
+        Dictionary<string, uint> errors = [];
+        foreach ((string id, ErrorWatch watch) in _watches)
+        {
+            ServiceTraffic traffic = trafficOf(id);
+            if (traffic.Requests == 0)
+            {
+                continue;
+            }
+            (ulong revision, bool isRecorded) =
+                store.Read(view => (RevisionOf(view, id), RouteOutages.Stored.Find(view, id) is { ErrorPercent: > 0 }));
+            if (watch.Observe(traffic, revision, isRecorded, time.GetUtcNow()) is { } percent)
+            {
+                errors[id] = percent;
+            }
+        }
+        return errors;
+    }
+
+    private StoredRouteOutage? OutageOf(IStoreView view, string id, uint port, uint errorPercent)
+    {
+        if (port + errorPercent == 0 || view.Get<Service>(id) is not { } service)
         {
             return null;
         }
-        bool isRolledOut = view.TasksByService(id).All(t => !t.IsWanted() || ServiceRevisions.IsSameTask(t.Spec, service.Spec.Task));
-        return new() { Port = port, Revision = isRolledOut ? ServiceRevisions.Stored.Find(view, id)?.Revisions[0].Number ?? 0 : 0 };
+        List<SwarmTask> wanted = [.. view.TasksByService(id).Where(static task => task.IsWanted())];
+        bool isRolledOut = wanted.TrueForAll(task => ServiceRevisions.IsSameTask(task.Spec, service.Spec.Task));
+        if (port > 0)
+        {
+            return new() { Port = port, Revision = isRolledOut ? RevisionOf(view, id) : 0 };
+        }
+
+        // Without a running task, the errors are the router's, and the service's state has their cause.
+        List<SwarmTask> running = wanted.FindAll(static task => task.Observed() == TaskState.Running);
+        if (running.Count == 0)
+        {
+            return null;
+        }
+
+        // Until then, the traffic still has the errors of earlier tasks, and of the time without any.
+        bool areOwnErrors = isRolledOut && running.TrueForAll(task => time.GetUtcNow() - task.ReportedAt() >= CanaryVerdict.TrafficMemory);
+        ulong revision = RevisionOf(view, id);
+        bool isMarked = RouteOutages.Stored.Find(view, id)?.Revision == revision;
+        return new() { ErrorPercent = errorPercent, Revision = areOwnErrors || isMarked ? revision : 0 };
     }
 
     private void Write(WriteTransaction tx, string id, StoredRouteOutage? outage)
@@ -68,6 +132,6 @@ internal sealed partial class RouteOutageRecorder(
         }
     }
 
-    [LoggerMessage(EventId = 1408, Level = LogLevel.Warning, Message = "Service {Service}: no task is reachable on the routed port {Port}")]
-    private static partial void LogOutage(ILogger logger, string service, uint port);
+    [LoggerMessage(EventId = 1408, Level = LogLevel.Warning, Message = "Service {Service}: {Problem}")]
+    private static partial void LogOutage(ILogger logger, string service, string problem);
 }

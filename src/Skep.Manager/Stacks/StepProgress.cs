@@ -75,35 +75,26 @@ internal sealed record StepProgress(string Text)
         {
             return new($"scheduled: {schedule}") { HasStarted = true, IsHealthy = true, IsReady = true };
         }
-        SwarmTask[] tasks = cluster.TasksOf(service.Id);
-        var check = new DirtyCheck(service);
-        List<SwarmTask> current = [.. tasks.Where(t => service.IsCurrent(t) && !check.IsDirty(t, cluster.NodeOf(t)))];
-        Node[] nodes = [.. tasks.Select(cluster.NodeOf).OfType<Node>().DistinctBy(static n => n.Id)];
-        var view = new ProgressView(new(service, tasks, current.Select(static t => t.Id).ToHashSet(), nodes));
-        SlotProgress? ended = view.Slots.FirstOrDefault(static s => s.State == SlotState.GivenUp && !IsDone(s));
-        if (service.IsPausedByFailure())
+        ServiceHealth health = cluster.HealthOf(service);
+        ProgressView view = health.View;
+        bool hasGivenUp = health.Failure?.State == SlotState.GivenUp;
+        if (health.State == ServiceRow.Types.State.Paused)
         {
             string why = new ServiceExplainer(cluster).FirstReason(service)?.Summary ?? service.UpdateStatus!.Message;
-            return Failed(why) with { HasGivenUp = ended is not null };
+            return Failed(why) with { HasGivenUp = hasGivenUp };
         }
-        if (ended is not null)
+        if (health.Failure is { } failure)
         {
-            string what = view.IsJob ? "the job failed" : "a task failed and is not restarted";
-            return Failed($"{what}: {EndingOf(ended.Task, cluster)}") with { HasGivenUp = true };
-        }
-        if (view.Slots.FirstOrDefault(static s => s.State == SlotState.Differs) is { } differing)
-        {
-            return Failed($"task {ObjectNames.ServiceAndSlot(differing.Task)} differs from its spec: {differing.Task.Status.Err}");
+            return Failed(Describe(failure, view, cluster)) with { HasGivenUp = hasGivenUp };
         }
         bool isComplete = (ulong)view.Slots.Count == view.Wanted && (view.Wanted > 0 || !view.IsGlobal);
-        bool isHealthy = isComplete && view.Slots.All(IsDone) && !service.HasUnfinishedUpdate();
-        TimeSpan monitor = view.IsJob ? TimeSpan.Zero : ServiceDefaults.TimeOf(service.Spec.Update?.Monitor, ServiceDefaults.UpdateMonitor);
-        bool isReady = isHealthy && (view.IsJob || view.Slots.All(s => s.Task.HasEnded() || cluster.Now - s.Task.ReportedAt() >= monitor));
-        if (!isReady && CrashLoopOf(service, current, since, cluster) is { } loop)
+        bool isHealthy = health.IsReady;
+        bool isReady = health.IsReadyFor(ServiceDefaults.TimeOf(service.Spec.Update?.Monitor, ServiceDefaults.UpdateMonitor), cluster.Now);
+        if (!isReady && CrashLoopOf(service, health, since, cluster) is { } loop)
         {
             return Failed(loop);
         }
-        string count = $"{view.Slots.Count(IsDone)} of {UserText.Count(view.Wanted, "task")} {(view.IsJob ? "completed" : "running")}";
+        string count = $"{view.Slots.Count(static s => s.IsDone)} of {UserText.Count(view.Wanted, "task")} {view.Verb}{view.ServingNote}";
         Reason? cause = isHealthy ? null : CauseOf(service, view, cluster);
         return new(cause is null ? count : $"{count}: {cause.Summary}")
         {
@@ -115,9 +106,12 @@ internal sealed record StepProgress(string Text)
                 : SkepLabels.Of(service).Canaries is null ? null : service.UpdateStatus?.StartedAt?.ToDateTimeOffset(),
         };
 
-        bool HasStarted(SlotProgress slot) => IsDone(slot) || slot is { State: SlotState.Starting, Task.Status.State: TaskState.Running }
-            || (slot is { State: SlotState.Starting, Task.Status.State: TaskState.Starting }
-                && cluster.Now - slot.Task.ReportedAt() >= StartTime);
+        bool HasStarted(SlotProgress slot) => slot.IsDone || (!slot.IsOutdated && slot.Task.Observed() switch
+        {
+            TaskState.Running => slot.State != SlotState.Lost,
+            TaskState.Starting => slot.State != SlotState.Lost && cluster.Now - slot.Task.ReportedAt() >= StartTime,
+            _ => false,
+        });
     }
 
     /// <summary>Whether a dependent service may be deployed.</summary>
@@ -131,31 +125,36 @@ internal sealed record StepProgress(string Text)
 
     private static StepProgress Failed(string why) => new(why) { Failure = why };
 
-    // Compose files often have a service that does its work, exits with 0 and is not restarted.
-    private static bool IsDone(SlotProgress slot) =>
-        slot.State == SlotState.Done || (slot.State == SlotState.GivenUp && slot.Task.Observed() == TaskState.Complete);
+    private static string Describe(SlotProgress failure, ProgressView view, WhySnapshot cluster) => failure switch
+    {
+        { State: SlotState.Differs, Task: var task } => $"task {ObjectNames.ServiceAndSlot(task)} differs from its spec: {task.Status.Err}",
+        { Task.Status.State: TaskState.Complete } => "a task has exited with code 0 and is not restarted, but it should keep running",
+        _ when view.IsJob => $"the job failed: {EndingOf(failure.Task, cluster)}",
+        _ => $"a task failed and is not restarted: {EndingOf(failure.Task, cluster)}",
+    };
 
     // The service's own first reason would only say that it is being updated.
     private static Reason? CauseOf(Service service, ProgressView view, WhySnapshot cluster) =>
-        (view.Blocked ?? view.Slots.FirstOrDefault(static s => s.State == SlotState.Starting)) is { } slot
+        (view.Blocked ?? view.Slots.FirstOrDefault(static s => s.State is SlotState.Starting or SlotState.Restarting)) is { } slot
             ? TaskExplainer.MainReason(new TaskExplainer(cluster).Explain(slot.Task))
             : new ServiceExplainer(cluster).FirstReason(service);
 
     // The record of failures leaves out jobs and rejected tasks, and the task history may be too short to show a loop.
-    private static string? CrashLoopOf(Service service, List<SwarmTask> current, DateTimeOffset since, WhySnapshot cluster)
+    private static string? CrashLoopOf(Service service, ServiceHealth health, DateTimeOffset since, WhySnapshot cluster)
     {
-        if (ServiceFailures.Instability(cluster.FailuresOf(service)) is { } series && series.Last.Since.ToDateTimeOffset() > since
-            && current.Exists(t => ServiceFailures.IsFailure(t) && t.ReportedAt() > since))
+        var check = new DirtyCheck(service);
+        bool hasCrashed = cluster.TasksOf(service.Id)
+            .Any(t => ServiceFailures.IsFailure(t) && t.ReportedAt() > since && !check.IsDirty(t, cluster.NodeOf(t)));
+        if (hasCrashed && cluster.InstabilityOf(service) is { } series && series.Last.Since.ToDateTimeOffset() > since)
         {
             return ServiceFailures.Explain(series, cluster.Now).Summary;
         }
+
+        // A limited number of attempts ends by itself.
         bool hasLimit = service.Spec.Task?.Restart is { MaxAttempts: > 0 };
-        SwarmTask[]? failures = current.Where(t => !hasLimit && ServiceFailures.IsFailure(t) && t.ReportedAt() > since)
-            .GroupBy(cluster.KeyOf).Select(static slot => slot.ToArray())
-            .FirstOrDefault(static slot => slot.Length >= ServiceFailures.UnstableRounds);
-        return failures is null
-            ? null
-            : $"{failures.Length} tasks failed in a row: {EndingOf(failures.MaxBy(static t => t.ReportedAt())!, cluster)}";
+        return hasCrashed && !hasLimit && health.FindCrashLoop(since, cluster.Now) is [.., var last] failures
+            ? $"{failures.Count} tasks failed in a row: {EndingOf(last, cluster)}"
+            : null;
     }
 
     private static string? RollbackOf(Service service, StoredStep step, WhySnapshot cluster)

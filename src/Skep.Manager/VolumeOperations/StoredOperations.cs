@@ -84,7 +84,7 @@ internal static class StoredOperations
             + $"rm {name}");
     }
 
-    /// <summary>Makes the target's copies the ones in use, and lets the tasks start.</summary>
+    /// <summary>Makes the target's copies the ones in use.</summary>
     public static void Commit(WriteTransaction tx, StoredVolumeOperation stored, Timestamp now)
     {
         VolumeOperation operation = stored.Operation;
@@ -95,7 +95,8 @@ internal static class StoredOperations
         stored.IsCommitted = true;
         Change(tx, operation, volume =>
         {
-            volume.Hold?.Stage = Stage.Locked;
+            // A move's tasks wait until its source has been marked. A restored cluster could start on it otherwise.
+            volume.Hold?.Stage = stored.Move is null ? Stage.Locked : Stage.Stopped;
 
             // A backup has no target, and a command restores into the data that is there.
             if (volume.CopyOn(operation.TargetNodeId) is not { } target || stored.Restore?.Command.Length > 0)

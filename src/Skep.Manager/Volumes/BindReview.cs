@@ -68,6 +68,12 @@ internal sealed class BindReview
             }
             Pin(tx, nodeId);
         }
+        else if (nodeId != _node.Id && IsRunning && SkepLabels.Of(_task)[SkepLabels.BindNode] == nodeId)
+        {
+            // A leader of an earlier release has ignored the pin, so the newer data is here.
+            nodeId = _node.Id;
+            Pin(tx, nodeId);
+        }
         else if (nodeId == _node.Id && _isStarting && HostBinds.NodeOf(_service.PreviousSpec) is { } earlier && earlier != nodeId)
         {
             // From here on, the directory on the earlier node is outdated, so a rollback must not return to it.

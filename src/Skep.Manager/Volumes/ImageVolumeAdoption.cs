@@ -71,6 +71,13 @@ internal static class ImageVolumeAdoption
         {
             return "waiting for its replacement, which has the right volumes of its image";
         }
+        bool IsLostWithNewerData(SwarmTask other) => !other.HasEnded() && other.NodeId != task.NodeId
+            && TaskFacts.IsUnreachable(view.Get<Node>(other.NodeId)) && ServiceData.HasStartedWithoutKept(view, other);
+        if (ImageVolumes.Of(service.Spec).Count > 0 && view.TasksByService(service.Id).Any(IsLostWithNewerData))
+        {
+            return "waiting, because a node that is down has run it under an earlier release, and may have newer data: start that node, "
+                + "or remove it";
+        }
         IEnumerable<string> mounted = (task.Spec.Container?.Mounts ?? []).Where(ImageVolumes.IsOne).Select(static mount => mount.Source);
         return mounted.Except(ServiceData.Of(view, service).KeptVolumes).FirstOrDefault() is { } foreign
             ? $"waiting, because label {SkepLabels.ImageVolumes.Name} names volume {foreign}, which the service has not written: "

@@ -16,7 +16,8 @@ internal delegate Task<BindSearch> FindDirectories(List<Node> nodes, IEnumerable
 /// <summary>
 /// Stores what nodes report of their disks, applies <see cref="CopyReview"/>, and decides whether a task may start.
 /// </summary>
-internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories search, TimeProvider time, ILogger logger)
+internal sealed partial class VolumeChecker(
+    ClusterStore store, FindDirectories search, UnreportedVolumes unreported, TimeProvider time, ILogger logger)
 {
     private const int MaxReportBytes = 1024 * 1024;
     private const int MaxTextChars = 256;
@@ -34,6 +35,7 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
         {
             return await CheckTaskAsync(node, report, ct);
         }
+        unreported.Note(nodeId, report);
         await ReviewAsync(node, [.. report.Volumes, .. store.Read(view => FindAbsent(view, nodeId, report))], ct);
         if (!report.Equals(store.Read(view => StoredVolumes.Inventories.Find(view, nodeId))))
         {
@@ -44,6 +46,10 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
 
     private async Task<VolumeInstructions> CheckTaskAsync(Node node, VolumeReport report, CancellationToken ct)
     {
+        if (await unreported.TryAdoptAsync(node, report, ct))
+        {
+            return new() { WaitReason = "waiting for its replacement, because its volume is on another node" };
+        }
         if (report.ImageVolumes.Count > 0)
         {
             await store.UpdateAsync(tx => ImageVolumeAdoption.Write(tx, node, report, time.GetUtcNow().ToTimestamp()), ct);
@@ -99,6 +105,7 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
             {
                 after = after.WithReleasedCopy(node, now).Clone();
                 after.CopyOn(node.Id)?.Identity = disk.Identity;
+                after.CopyOn(node.Id)?.Incomplete = false;
             }
             return after.Equals(before) ? null : (before, after);
         }
@@ -108,7 +115,7 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
     // superseded, so a restored cluster does not take it for the data. If the pinned copy is in doubt, this may be the real one.
     private static bool IsDuplicate(IStoreView view, StoredVolume volume, Node node, DiskVolume disk)
     {
-        if (disk.Identity is not { IsSuperseded: false } found || volume.Hold is not null || volume.CopyOn(node.Id) is not null
+        if (disk.Identity is not { IsSuperseded: false } found || volume.Hold is not null || volume.CopyOn(node.Id) is { Released: false }
             || volume.CopyFor("") is not { Fault: StoredVolumeCopy.Types.Fault.None, Identity: { } recorded } pinned)
         {
             return false;
@@ -211,15 +218,15 @@ internal sealed partial class VolumeChecker(ClusterStore store, FindDirectories 
     private void Log(Node node, StoredVolume before, StoredVolume after)
     {
         (StoredVolumeCopy? old, StoredVolumeCopy copy) = (before.CopyOn(node.Id), after.CopyOn(node.Id)!);
-        if (copy.Released)
+        if (copy.Released && old is null)
         {
             LogDuplicate(logger, after.Name, copy.NodeName);
         }
-        else if (old is null or { Released: true })
+        else if (!copy.Released && old?.Released != false)
         {
             LogNewer(logger, after.Name, copy.NodeName);
         }
-        else if (copy.Fault != old.Fault && VolumeFaults.Explain(after, copy, node) is { } fault)
+        else if (copy.Fault != old?.Fault && VolumeFaults.Explain(after, copy, node) is { } fault)
         {
             LogFault(logger, fault.Summary, fault.Advice);
         }

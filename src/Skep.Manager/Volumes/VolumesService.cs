@@ -24,7 +24,8 @@ public sealed partial class VolumesService(
     private const int PageSize = 5_000;
     private const int MaxFailuresShown = 5;
 
-    private VolumeChecker Checker => new(store, FindDirectories, time, logger);
+    private VolumeChecker Checker =>
+        LazyInitializer.EnsureInitialized(ref field, () => new(store, FindDirectories, new(store, InspectOnNode, time), time, logger));
 
     /// <summary>Finds nothing if there are no agents to ask.</summary>
     internal FindDirectories FindDirectories { get; init; } = static (_, _, _) => Task.FromResult(BindSearch.None);

@@ -32,7 +32,8 @@ internal static class ClusterSummary
             NodesPaused = (uint)cluster.Nodes.Count(n => n.Spec?.Availability == NodeSpec.Types.Availability.Pause),
             Services = (uint)services.Count,
             ServicesConverged = (uint)(services.Count - waiting.Count),
-            TasksWanted = services.Aggregate(0UL, (sum, s) => sum + s.Count.DesiredTasks),
+            TasksWanted = services.Where(static s => s.State != ServiceRow.Types.State.Complete)
+                .Aggregate(0UL, static (sum, s) => sum + s.Count.DesiredTasks),
             TasksRunning = (ulong)Math.Max(0, running - lost.Count(static t => t.Observed() == TaskState.Running)),
             TasksLost = (ulong)lost.Count,
             TasksWaiting = (ulong)unplaced,

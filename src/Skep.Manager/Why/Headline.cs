@@ -18,6 +18,7 @@ internal static class Headline
         string running = $"{service.Count.RunningTasks} of {UserText.Count(service.Wanted, "task")} running";
         return service.State switch
         {
+            RowState.Paused when service.IsDown => $"No task runs. {Failures(service, cluster) ?? "A task failed"}; the update is paused",
             RowState.Paused => $"{Failures(service, cluster) ?? "A task failed"}; the update is paused",
             RowState.Unstable => Failures(service, cluster) ?? $"Crashed {service.Crashes} times",
             RowState.Failing when service.Cause is null && cluster.RouteOutageOf(service.Service) is { } outage =>

@@ -16,6 +16,9 @@ internal sealed record ServiceDigest(Service Service, RowState State, TaskCounts
     /// <summary>The crashes that make it unstable; 0 if it is not.</summary>
     public ulong Crashes { get; init; }
 
+    /// <summary>Whether it should serve, and no task runs.</summary>
+    public bool IsDown { get; init; }
+
     /// <summary>How many of its tasks have ever failed or were rejected.</summary>
     public ulong Failures { get; init; }
 
@@ -28,6 +31,7 @@ internal sealed record ServiceDigest(Service Service, RowState State, TaskCounts
     /// <summary>Sorts the worst states first, and all that have converged last.</summary>
     public int Rank => State switch
     {
+        RowState.Failing or RowState.Unstable or RowState.Paused or RowState.Waiting when IsDown => -1,
         RowState.Failing => 0,
         RowState.Unstable => 1,
         RowState.Paused => 2,

@@ -4,6 +4,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Convergence;
 using Skep.Specs.Labels;
 using Skep.Specs.Validation;
 using Skep.V1;
@@ -20,27 +21,6 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     private const int MaxReasons = 8;
     private readonly TaskExplainer _tasks = new(cluster);
 
-    /// <summary>Whether all tasks of a service run with the current spec, and keep running.</summary>
-    public bool HasConverged(Service service)
-    {
-        if (cluster.ScheduleOf(service) is not null)
-        {
-            return Digest(service).HasConverged;
-        }
-        TaskCounts count = cluster.CountOf(service);
-        if (service.HasUnfinishedUpdate() || Instability(service) is not null || cluster.RouteOutageOf(service) is not null)
-        {
-            return false;
-        }
-        return service.Spec.ModeCase switch
-        {
-            ServiceSpec.ModeOneofCase.ReplicatedJob when service.Spec.ReplicatedJob.TotalCompletions == 0 => true,
-            ServiceSpec.ModeOneofCase.ReplicatedJob or ServiceSpec.ModeOneofCase.GlobalJob => JobProgress.Of(cluster, service).IsComplete,
-            _ => count.RunningTasks >= count.DesiredTasks && Troubled(service).Count == 0 && !IsWithoutNode(service)
-                && (ulong)cluster.TasksOf(service.Id).Count(static t => t.IsWanted()) >= (service.Spec.Replicated?.Replicas ?? 0),
-        };
-    }
-
     /// <summary>Explains a service: the reasons, and the tasks that are not in their desired state.</summary>
     public ServiceExplanation Explain(Service service)
     {
@@ -56,8 +36,8 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             RunningTasks = count.RunningTasks,
             CompletedTasks = count.CompletedTasks,
             LostTasks = count.LostTasks,
-            Crashes = Instability(service)?.Crashes ?? 0,
-            Converged = HasConverged(service),
+            Crashes = cluster.InstabilityOf(service)?.Crashes ?? 0,
+            Converged = Digest(service).HasConverged,
             UpdateStatus = service.UpdateStatus,
             Schedule = cluster.ScheduleOf(service),
             Tasks = { shown },
@@ -84,13 +64,13 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     /// <summary>Aggregates the tasks of a service.</summary>
     public ServiceDigest Digest(Service service)
     {
-        (RowState state, SwarmTask? cause) = cluster.ScheduleOf(service) is { } schedule ? StateOf(service, schedule)
-            : !HasConverged(service) ? TroubleOf(service)
-            : JobProgress.IsJob(service) ? (RowState.Complete, null)
-            : (service.Spec.Replicated is { Replicas: 0 } ? RowState.Stopped : RowState.Running, null);
+        ServiceHealth health = cluster.HealthOf(service);
+        (RowState state, SwarmTask? cause) =
+            cluster.ScheduleOf(service) is { } schedule ? StateOf(health, schedule) : (health.State, health.Cause);
         return new(service, state, cluster.CountOf(service), Wanted(service), cause)
         {
-            Crashes = Instability(service)?.Crashes ?? 0,
+            Crashes = cluster.InstabilityOf(service)?.Crashes ?? 0,
+            IsDown = health.IsDown,
             Failures = cluster.FailuresOf(service)?.Total ?? 0,
             Schedule = cluster.ScheduleOf(service),
         };
@@ -98,7 +78,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
 
     /// <summary>The first reason of a service; null if it has none.</summary>
     public Reason? FirstReason(Service service) => ServiceWideReasons(service, cluster.CountOf(service)).FirstOrDefault()
-        ?? Troubled(service).Select(t => _tasks.Explain(t).Reasons.FirstOrDefault()).FirstOrDefault(r => r is not null);
+        ?? Troubled(service).Select(t => TaskExplainer.MainReason(_tasks.Explain(t))).FirstOrDefault(r => r is not null);
 
     /// <summary>The reason for the state of a service; null if it has none.</summary>
     public Reason? ReasonFor(ServiceDigest service) =>
@@ -114,48 +94,12 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     private ulong Wanted(Service service) => cluster.ScheduleOf(service) is { Runs.Count: 0 } ? 0
         : JobProgress.IsJob(service) ? JobProgress.Of(cluster, service).Wanted : cluster.CountOf(service).DesiredTasks;
 
-    // A service that was scaled to zero cannot crash.
-    private CrashSeries? Instability(Service service) =>
-        service.Spec.Replicated is { Replicas: 0 } ? null : ServiceFailures.Instability(cluster.FailuresOf(service));
-
     // Starting tasks is what a healthy scheduled job does.
-    private (RowState State, SwarmTask? Cause) StateOf(Service service, JobSchedule schedule)
+    private static (RowState State, SwarmTask? Cause) StateOf(ServiceHealth run, JobSchedule schedule)
     {
         RowState state = ScheduleExplainer.StateOf(schedule);
-        return state == RowState.Running && TroubleOf(service) is { Cause: not null } trouble ? trouble : (state, null);
+        return state == RowState.Running && run.Cause is not null ? (run.State, run.Cause) : (state, null);
     }
-
-    private (RowState State, SwarmTask? Cause) TroubleOf(Service service)
-    {
-        if (service.IsPausedByFailure())
-        {
-            return (RowState.Paused, null);
-        }
-        List<SwarmTask> troubled = Troubled(service);
-
-        // An unstable service keeps its state between two restarts, but not when the restart policy gives up.
-        if (Instability(service) is not null && !troubled.Exists(static t => t.HasEnded() && !t.IsWanted()))
-        {
-            return (RowState.Unstable, null);
-        }
-        SwarmTask? refused = troubled.Find(IsRefused) ?? troubled.Find(cluster.IsLost)
-            ?? troubled.Take(MaxTasks).FirstOrDefault(task => cluster.VolumeFaultOf(task) is not null);
-        return troubled.Take(MaxTasks).FirstOrDefault(IsFailing) is { } failing ? (RowState.Failing, failing)
-            : cluster.RouteOutageOf(service) is not null ? (RowState.Failing, null)
-            : refused is not null || IsWithoutNode(service) ? (RowState.Waiting, refused)
-            : service.HasUnfinishedUpdate() ? (RowState.Updating, null)
-            : (RowState.Starting, null);
-    }
-
-    // The allocator or the scheduler has processed the task and reported what is missing.
-    private static bool IsRefused(SwarmTask task) => task.IsWanted() && task.Status is { State: <= TaskState.Pending, Err.Length: > 0 };
-
-    // The task has ended too early, has a problem, or is the next try after one of the same spec that failed.
-    private bool IsFailing(SwarmTask task) => task.HasEnded()
-        || (TaskExplainer.IsImpaired(task) && !cluster.IsLost(task))
-        || (task.IsWanted() && task.Observed() < TaskState.Running && !IsRefused(task)
-            && cluster.SlotOf(task).Tasks is [.., { Observed: TaskState.Failed or TaskState.Rejected } before, _]
-            && Equals(before.Task.Spec, task.Spec));
 
     private List<SwarmTask> Troubled(Service service) =>
     [
@@ -182,24 +126,8 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         service.Spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob;
 
     // The newest task of each slot that should have a running task and has none.
-    private IEnumerable<SwarmTask> AbandonedSlots(Service service)
-    {
-        if (JobProgress.IsJob(service))
-        {
-            return JobProgress.Of(cluster, service).GivenUp;
-        }
-        if (service.Spec.Replicated is not { Replicas: > 0 } replicated || cluster.CountOf(service).RunningTasks >= replicated.Replicas)
-        {
-            return [];
-        }
-        SwarmTask[] tasks = cluster.TasksOf(service.Id);
-        HashSet<ulong> filled = [.. tasks.Where(t => t.IsWanted()).Select(t => t.Slot)];
-        return Slot.Group(tasks.Where(t => !filled.Contains(t.Slot)), cluster.KeyOf).Values
-            .OrderBy(s => s.Key.Slot)
-            .Where(s => s.Newest is { HasEnded: true, Observed: TaskState.Failed or TaskState.Rejected or TaskState.Complete })
-            .Select(s => s.Newest!.Task)
-            .Take((int)Math.Max(0, Math.Min((long)replicated.Replicas - filled.Count, int.MaxValue)));
-    }
+    private IEnumerable<SwarmTask> AbandonedSlots(Service service) =>
+        cluster.HealthOf(service).View.Slots.Where(static slot => slot.State == SlotState.GivenUp).Select(static slot => slot.Task);
 
     private IEnumerable<Reason> ServiceWideReasons(Service service, TaskCounts count) => (cluster.ScheduleOf(service) is { } schedule
         ? ScheduleExplainer.Explain(schedule, service.Spec.Annotations.Name)
@@ -211,23 +139,27 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         {
             yield return reason;
         }
-        if (Instability(service) is { } series)
+        if (cluster.InstabilityOf(service) is { } series)
         {
             yield return ServiceFailures.Explain(series, cluster.Now);
         }
         if (cluster.RouteOutageOf(service) is { } outage)
         {
-            yield return RouteOutages.Explain(outage);
+            yield return RouteOutages.Explain(outage, service.Spec.Annotations.Name);
         }
         if (JobProgress.IsJob(service) && JobProgress.Of(cluster, service).Ending is { } over)
         {
             yield return over;
         }
+        if (!JobProgress.IsJob(service) && cluster.HealthOf(service).State == RowState.Complete)
+        {
+            yield return new() { Kind = Kind.JobOver, Summary = "it has exited with code 0, and its restart policy does not restart it" };
+        }
         if (service.Spec.Replicated is { Replicas: 0 })
         {
             yield return WithoutReplicas(service);
         }
-        if (IsWithoutNode(service))
+        if (cluster.HasNoEligibleNode(service))
         {
             Reason placement = PlacementExplainer.Explain(cluster.RequirementsOf(service), cluster.States);
             placement.Kind = Kind.NoEligibleNode;
@@ -316,16 +248,6 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             default:
                 return null;
         }
-    }
-
-    private bool IsWithoutNode(Service service)
-    {
-        if (!IsGlobal(service) || cluster.TasksOf(service.Id).Any(t => t.IsWanted() && !cluster.IsLost(t)))
-        {
-            return false;
-        }
-        var eligibility = new NodeEligibility(cluster.RequirementsOf(service), cluster.Nodes, []);
-        return !cluster.Nodes.Any(eligibility.IsFor);
     }
 
     private static IEnumerable<Reason> Summed(List<TaskExplanation> explained, bool isSample)

@@ -11,7 +11,7 @@ namespace Skep.Manager.Why;
 internal static class ServiceFailures
 {
     /// <summary>A service is unstable when a task, its replacement and the replacement of that have crashed.</summary>
-    public const int UnstableRounds = 3;
+    public const int UnstableRounds = Specs.Convergence.ServiceHealth.CrashLoopFailures;
 
     /// <summary>A series of crashes ends after this time without one.</summary>
     public static readonly TimeSpan QuietPeriod = TimeSpan.FromMinutes(10);

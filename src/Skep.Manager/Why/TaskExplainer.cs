@@ -7,6 +7,7 @@ using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.V1;
 using Kind = Skep.V1.Reason.Types.Kind;
+using SlotState = Skep.Specs.Convergence.SlotState;
 
 namespace Skep.Manager.Why;
 
@@ -143,11 +144,14 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
                 yield return GivenUp(task);
             }
         }
-        else if (task.Observed() is TaskState.Failed or TaskState.Rejected && task.DesiredState < TaskState.Remove)
+        else if (task.DesiredState < TaskState.Remove && (ServiceFailures.IsFailure(task) || HasExitedTooEarly(task)))
         {
             yield return GivenUp(task);
         }
     }
+
+    private bool HasExitedTooEarly(SwarmTask task) => cluster.Service(task.ServiceId) is { } service
+        && cluster.HealthOf(service).View.Slots.Any(slot => slot.State == SlotState.GivenUp && slot.Task.Id == task.Id);
 
     // The task that keeps the slot while this one is prepared: in an update, in a drain, or until a lost task's successor has a node.
     private SwarmTask? Predecessor(SwarmTask task) => cluster.SlotOf(task).Tasks

@@ -6,9 +6,9 @@ using Skep.Manager.Health;
 using Skep.Manager.Images;
 using Skep.Manager.Logs;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Problems;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Sites.Explanations;
-using Skep.Manager.VolumeOperations;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
@@ -48,8 +48,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
     /// <summary>Whether this manager's log has no space, so that it cannot store what agents report.</summary>
     internal Func<bool> IsDiskFull { get; init; } = static () => false;
 
-    /// <summary>The receivers that do not accept alerts.</summary>
-    internal Func<IEnumerable<string>> AlertProblems { get; init; } = static () => [];
+    internal ProblemList Problems { get; init; } = new();
 
     /// <summary>Explains why a task is not running. The task is specified by id or unique id prefix.</summary>
     public override async Task<WhyTaskResponse> WhyTask(WhyTaskRequest request, ServerCallContext context)
@@ -118,14 +117,11 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         string clusterId = store.Read(ClusterObject.Find)?.Id ?? "";
         ClusterStatusResponse status = ClusterSummary.Of(Digest, Health?.NetworkFindings() ?? [], clusterId, request.OnlyCounts);
         status.TroubledStacks.Add(request.OnlyCounts ? [] : TroubledStacks());
-        Routes?.AddProblemsTo(status);
-        status.AlertProblems.Add(AlertProblems());
-        status.VolumeProblems.Add(store.Read(view => VolumeProblems.Of(view, time.GetUtcNow())));
-        status.CloneProblems.Add(store.Read(view => ClonedNodes.ProblemsOf(view, time.GetUtcNow())));
-        if (Images is not null)
+        if (Images is not null && !request.OnlyCounts)
         {
-            status.ImageProblems.Add(request.OnlyCounts ? Images.LastProblems : await Images.ProblemsAsync(context.CancellationToken));
+            await Images.FindProblemsAsync(context.CancellationToken);
         }
+        StatusProblems.AddTo(status, Problems.FindListed());
         return status;
     }
 
@@ -168,7 +164,7 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
         explanation.Revision = revisions.All is [var current, ..] ? revisions.Describe(current, withValues: false) : null;
         if (revisions.RollbackCause is { } failed)
         {
-            string summary = $"revision {failed.Number} was rolled back: {failed.Message}";
+            string summary = $"revision {failed.Number} was rolled back: {UpdateMessages.CauseIn(failed.Message)}";
             explanation.Notes.Add(new Reason { Kind = Reason.Types.Kind.RollingBack, Summary = summary });
         }
     }

@@ -9,6 +9,7 @@ using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
+using ServiceHealth = Skep.Specs.Convergence.ServiceHealth;
 
 namespace Skep.Manager.Why;
 
@@ -28,6 +29,9 @@ internal sealed class WhySnapshot(
     private readonly Dictionary<string, StoredRouteOutage?> _routeOutages = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredCanary?> _canaries = new(StringComparer.Ordinal);
     private readonly Dictionary<string, RevisionView> _revisions = new(StringComparer.Ordinal);
+
+    // By the object, because a call may have read two versions of a service.
+    private readonly Dictionary<Service, ServiceHealth> _health = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>The time of the call.</summary>
     public DateTimeOffset Now => now;
@@ -113,6 +117,23 @@ internal sealed class WhySnapshot(
         : _schedules.TryGetValue(service.Id, out JobSchedule? known) ? known
         : _schedules[service.Id] = JobSchedules.Of(service, store.Read(view => JobSchedules.Stored.Find(view, service.Id)), now);
 
+    public ServiceHealth HealthOf(Service service) =>
+        _health.GetValueOrDefault(service) ?? (_health[service] = ServiceHealth.Evaluate(Capture(service)));
+
+    /// <summary>The crashes that make a service unstable; null if it is not. One that was scaled to zero cannot crash.</summary>
+    public CrashSeries? InstabilityOf(Service service) =>
+        service.Spec.Replicated is { Replicas: 0 } ? null : ServiceFailures.Instability(FailuresOf(service));
+
+    /// <summary>Whether a service is global, and no node may run it.</summary>
+    public bool HasNoEligibleNode(Service service)
+    {
+        if (!service.Spec.IsGlobal() || TasksOf(service.Id).Any(task => task.IsWanted() && !IsLost(task)))
+        {
+            return false;
+        }
+        return !Nodes.Any(new NodeEligibility(RequirementsOf(service), Nodes, []).IsFor);
+    }
+
     /// <summary>How many tasks a service should have, and has.</summary>
     public TaskCounts CountOf(Service service) => _counts.TryGetValue(service.Id, out TaskCounts? count)
         ? count
@@ -134,6 +155,18 @@ internal sealed class WhySnapshot(
         null when task.Slot > 0 => SlotKey.Numbered(task.Slot),
         _ => SlotKey.OnNode(task.NodeId),
     };
+
+    private Specs.Convergence.ServiceSnapshot Capture(Service service)
+    {
+        var check = new DirtyCheck(service);
+        return HealthInputs.Capture(service, TasksOf(service.Id), NodeOf, (task, node) => !check.IsDirty(task, node)) with
+        {
+            IsUnstable = InstabilityOf(service) is not null,
+            FailsRequests = RouteOutageOf(service) is not null,
+            HasNoEligibleNode = HasNoEligibleNode(service),
+            WaitsForData = task => VolumeFaultOf(task) is not null,
+        };
+    }
 
     private T Once<T>(Dictionary<string, T> known, string id, Func<IStoreView, string, T> read) =>
         known.TryGetValue(id, out T? value) ? value : known[id] = store.Read(view => read(view, id));

@@ -212,7 +212,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             ServiceMetrics.Start(() => Store.Members.View.IsLeading ? _parts.Lists.ServiceCounts() : [], TimeProvider.System),
             SiteCertificateMetrics.Start(
                 () => Store.Members.View.IsLeading ? [.. _parts.SiteCertificates.Statuses().Values] : [], TimeProvider.System),
-            IncidentMetrics.Start(_parts.Alerts, () => Store.Members.View.IsLeading),
+            IncidentMetrics.Start(_parts, () => Store.Members.View.IsLeading),
             StackMetrics.Start(() => Store.Members.View.IsLeading ? _parts.Stacks.DeploymentStates() : [], TimeProvider.System),
         ];
         _parts.Start();

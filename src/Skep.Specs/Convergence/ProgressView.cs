@@ -2,79 +2,38 @@ using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs.Labels;
+using Skep.Specs.Routes;
+using Condition = Docker.Swarmkit.V1.RestartPolicy.Types.RestartCondition;
 
 namespace Skep.Specs.Convergence;
 
-/// <summary>The progress of one slot of a service.</summary>
-public enum SlotState
-{
-    /// <summary>Its task has an older spec, or it has no task yet: the manager will replace or create it.</summary>
-    Waiting,
-
-    /// <summary>Its task is starting.</summary>
-    Starting,
-
-    /// <summary>Its task runs, or is complete if it belongs to a job.</summary>
-    Done,
-
-    /// <summary>The manager reports why its task cannot be placed.</summary>
-    Unschedulable,
-
-    /// <summary>Its task ended, and the restart policy does not allow another start.</summary>
-    GivenUp,
-
-    /// <summary>Its task is on a node that is down, and has no replacement.</summary>
-    Lost,
-
-    /// <summary>Its task runs, but its container differs from its spec, and only a replacement repairs that.</summary>
-    Differs,
-}
-
-/// <summary>A slot of a service with its newest task.</summary>
-public sealed record SlotProgress(string Name, string Text, SlotState State, SwarmTask Task);
-
-/// <summary>The state of a service at one moment, as the manager reports it.</summary>
-/// <param name="Tasks">All tasks of the service.</param>
-/// <param name="UpToDate">The ids of the tasks that match the current spec.</param>
-public sealed record ServiceSnapshot(
-    Service Service, IReadOnlyCollection<SwarmTask> Tasks, IReadOnlySet<string> UpToDate, IReadOnlyCollection<Node> Nodes);
-
-/// <summary>The progress of a service at one moment. Pure.</summary>
+/// <summary>The slots of a service at one moment. <see cref="ServiceHealth"/> concludes from them. Pure.</summary>
 public sealed class ProgressView
 {
     // A single failure may be transient; after this many, the output refers to the command that explains them.
     private const int FailuresToMention = 2;
 
-    private readonly Service _service;
+    private readonly ServiceSnapshot _snapshot;
     private readonly Dictionary<string, Node> _nodes;
 
     public ProgressView(ServiceSnapshot snapshot)
     {
-        _service = snapshot.Service;
-        _nodes = snapshot.Nodes.ToDictionary(n => n.Id);
-        ServiceSpec spec = _service.Spec;
-        IsJob = spec.IsJob();
-        IsGlobal = spec.IsGlobal();
-        List<SlotProgress> slots = [.. snapshot.Tasks
-            .Where(t => t.DesiredState < TaskState.Remove && _service.IsCurrent(t))
-            .GroupBy(t => IsGlobal ? t.NodeId : t.Slot.ToString(CultureInfo.InvariantCulture))
-            .Select(place => SlotOf(place.Key, [.. place.OrderBy(t => t.Meta?.CreatedAt?.ToDateTimeOffset())], snapshot))
-            .OfType<SlotProgress>()
-            .OrderBy(x => x.Name.Length).ThenBy(x => x.Name, StringComparer.Ordinal)];
-        ulong? requested = spec.Replicated?.Replicas ?? spec.ReplicatedJob?.TotalCompletions;
-
-        // A slot without further restarts does not count if the service has been scaled down since.
-        ulong filled = (ulong)slots.Count(x => x.State != SlotState.GivenUp);
-        Slots = requested is null ? slots : [.. slots.Where(x => x.State != SlotState.GivenUp || filled++ < requested)];
-        Wanted = requested ?? (ulong)slots.Count;
-        int ended = IsConverged
-            ? 0
-            : snapshot.Tasks.Count(t => t.Status?.State is TaskState.Failed or TaskState.Rejected && snapshot.UpToDate.Contains(t.Id));
-        string update = _service.UpdateStatus is { } u ? $", {WireNames.Of(u.State)}: {u.Message}" : "";
-        string hint = ended >= FailuresToMention
-            ? $"; tasks exit right after they start: `swarmctl service why {spec.Annotations?.Name}` explains why"
-            : "";
-        Headline = SkepLabels.Of(_service).IsScheduled ? "scheduled" : Count + update + hint;
+        _snapshot = snapshot;
+        _nodes = snapshot.Nodes.ToDictionary(static node => node.Id);
+        ServiceSpec spec = snapshot.Service.Spec;
+        (IsJob, IsGlobal) = (spec.IsJob(), spec.IsGlobal());
+        List<SlotProgress> slots =
+        [
+            .. snapshot.Tasks
+                .Where(task => task.DesiredState < TaskState.Remove && snapshot.Service.IsCurrent(task))
+                .GroupBy(task => IsGlobal ? task.NodeId : task.Slot.ToString(CultureInfo.InvariantCulture))
+                .Select(slot => SlotOf(slot.Key, [.. slot.OrderBy(TaskTimes.CreatedAt)]))
+                .OfType<SlotProgress>()
+                .OrderBy(static slot => slot.Name.Length).ThenBy(static slot => slot.Name, StringComparer.Ordinal),
+        ];
+        Wanted = spec.Replicated?.Replicas ?? spec.ReplicatedJob?.TotalCompletions ?? (ulong)slots.Count;
+        Slots = WithoutSurplus(slots);
+        Serving = (ulong)Slots.Count(slot => slot.History.Any(IsServing));
     }
 
     public bool IsJob { get; }
@@ -86,55 +45,131 @@ public sealed class ProgressView
     /// <summary>How many tasks should run, or complete for a job.</summary>
     public ulong Wanted { get; }
 
-    /// <summary>How many of them do, as text.</summary>
-    public string Count => $"{Slots.Count(x => x.State == SlotState.Done)}/{Wanted} {(IsJob ? "completed" : "running")}";
+    /// <summary>How many slots have a running task, of any spec.</summary>
+    public ulong Serving { get; }
+
+    /// <summary>Whether it is a job, or all its tasks have exited for good.</summary>
+    public bool RunsToCompletion => IsJob || (Slots.Count > 0 && Slots.All(static slot => slot.State == SlotState.Exited));
+
+    /// <summary>What the slots that are done have done: running, completed, or updated while older tasks still serve.</summary>
+    public string Verb
+    {
+        get
+        {
+            if (RunsToCompletion)
+            {
+                return "completed";
+            }
+            return HasOlderServing ? "updated" : "running";
+        }
+    }
+
+    /// <summary>Such as ", 2 serving" during an update; otherwise empty.</summary>
+    public string ServingNote => HasOlderServing ? $", {Serving} serving" : "";
+
+    /// <summary>How many slots are done, as text.</summary>
+    public string Count => $"{Slots.Count(static slot => slot.IsDone)}/{Wanted} {Verb}{ServingNote}";
 
     /// <summary>The state of the whole service in one line.</summary>
-    public string Headline { get; }
+    public string Headline
+    {
+        get
+        {
+            Service service = _snapshot.Service;
+            int failures = IsConverged ? 0 : _snapshot.Tasks.Count(task => IsFailure(task) && _snapshot.UpToDate.Contains(task.Id));
+            string update = service.UpdateStatus is { } status ? $", {WireNames.Of(status.State)}: {status.Message}" : "";
+            string hint = failures >= FailuresToMention
+                ? $"; tasks exit right after they start: `swarmctl service why {service.Spec.Annotations?.Name}` explains why"
+                : "";
+            return SkepLabels.Of(service).IsScheduled ? "scheduled" : Count + update + hint;
+        }
+    }
 
     /// <summary>Whether exactly the wanted tasks run or are complete.</summary>
-    public bool IsConverged => (ulong)Slots.Count == Wanted && Slots.All(x => x.State == SlotState.Done) && (Wanted > 0 || !IsGlobal);
+    public bool IsConverged => (ulong)Slots.Count == Wanted && Slots.All(static slot => slot.IsDone) && (Wanted > 0 || !IsGlobal);
 
     /// <summary>Whether no task is starting, and the missing ones cannot start.</summary>
-    public bool IsStuck =>
-        !IsConverged && Slots.All(x => x.State != SlotState.Starting) && (Slots.Any(IsBlocked) || (IsGlobal && Slots.Count == 0));
+    public bool IsStuck
+    {
+        get
+        {
+            bool isStarting = Slots.Any(static slot => slot.State is SlotState.Starting or SlotState.Restarting);
+            return !IsConverged && !isStarting && (Blocked is not null || (IsGlobal && Slots.Count == 0));
+        }
+    }
 
     /// <summary>The first slot whose task cannot start.</summary>
-    public SlotProgress? Blocked => Slots.FirstOrDefault(IsBlocked);
+    public SlotProgress? Blocked => Slots.FirstOrDefault(static slot => slot.IsBlocked);
 
-    private static bool IsBlocked(SlotProgress slot) =>
-        slot.State is SlotState.Unschedulable or SlotState.GivenUp or SlotState.Lost or SlotState.Differs;
+    /// <summary>Whether a task that should stop has not ended, on a node that is up.</summary>
+    public bool HasStoppingTask => _snapshot.Tasks.Any(task =>
+        task is { DesiredState: > TaskState.Complete and < TaskState.Remove, Status.State: <= TaskState.Running } && !IsLost(task));
+
+    private bool HasOlderServing =>
+        !IsJob && Slots.Any(slot => !slot.IsDone && slot.History.Any(task => IsServing(task) && !_snapshot.UpToDate.Contains(task.Id)));
+
+    // Whoever publishes a port or a route expects a server.
+    private bool HasClients => _snapshot.Service.Spec is var spec
+        && (spec.Endpoint?.Ports.Count > 0 || SkepLabels.Requested(spec).BoundPorts.Count > 0 || ServiceRoutes.MayHave(spec));
+
+    internal static bool IsFailure(SwarmTask task) => task.Status?.State is TaskState.Failed or TaskState.Rejected;
+
+    private static bool IsWanted(SwarmTask task) => task.DesiredState <= TaskState.Complete;
+
+    private bool IsLost(SwarmTask task) => LostTasks.IsLost(task, _nodes.GetValueOrDefault(task.NodeId));
+
+    private bool IsServing(SwarmTask task) => IsWanted(task) && task.Status?.State == TaskState.Running && !IsLost(task);
+
+    // A slot without further restarts does not count if the service has been scaled down since.
+    private List<SlotProgress> WithoutSurplus(List<SlotProgress> slots)
+    {
+        List<SlotProgress> ended = slots.FindAll(static slot => slot.Condition is SlotState.GivenUp or SlotState.Exited);
+        long free = (long)Math.Min(Wanted, int.MaxValue) - (slots.Count - ended.Count);
+        HashSet<string> surplus = [.. ended.Skip((int)Math.Max(0, free)).Select(static slot => slot.Name)];
+        return IsGlobal ? slots : slots.FindAll(slot => !surplus.Contains(slot.Name));
+    }
 
     // Null for a slot that the service has no more, after scaling down or because its node is down or does not match any more.
-    private SlotProgress? SlotOf(string key, List<SwarmTask> tasks, ServiceSnapshot snapshot)
+    private SlotProgress? SlotOf(string key, List<SwarmTask> tasks)
     {
-        Node? node = _nodes.GetValueOrDefault(key);
-        string name = IsGlobal && node is not null ? ObjectNames.Of(node) : key;
-        SwarmTask? wanted = tasks.FindLast(t => t.DesiredState <= TaskState.Complete);
-        SwarmTask task = (IsJob ? tasks.Find(t => t.Status?.State == TaskState.Complete) : null) ?? wanted ?? tasks[^1];
+        Node? node = IsGlobal ? _nodes.GetValueOrDefault(key) : null;
+        string name = node is null ? key : ObjectNames.Of(node);
+        SwarmTask? completed = IsJob ? tasks.Find(static task => task.Status?.State == TaskState.Complete) : null;
+        if ((completed ?? tasks.FindLast(IsWanted)) is { } task)
+        {
+            bool isOutdated = !_snapshot.UpToDate.Contains(task.Id);
+            return IsGlobal && IsLost(task) ? null : new(name, task, ConditionOf(task, tasks), isOutdated, tasks);
+        }
+        SwarmTask last = tasks[^1];
+        bool hasEndedItself = IsFailure(last) || last.Status?.State == TaskState.Complete;
+        bool hasNode = !IsGlobal
+            || node is { Status.State: NodeStatus.Types.State.Ready, Spec.Availability: not NodeSpec.Types.Availability.Drain };
+        return hasEndedItself && hasNode && _snapshot.UpToDate.Contains(last.Id)
+            ? new(name, last, HasExitedForGood(last) ? SlotState.Exited : SlotState.GivenUp, IsOutdated: false, tasks)
+            : null;
+    }
+
+    // Compose files often have a service that does its work, exits with 0 and is not restarted.
+    private bool HasExitedForGood(SwarmTask task) =>
+        task.Status?.State == TaskState.Complete && ServiceDefaults.RestartConditionOf(task.Spec) != Condition.Any && !HasClients;
+
+    private SlotState ConditionOf(SwarmTask task, List<SwarmTask> slot)
+    {
         TaskState state = task.Status?.State ?? TaskState.New;
-        string why = task.Status?.Err is { Length: > 0 } err ? $" ({err})" : "";
-        string text = WireNames.Of(state).ToLowerInvariant() + why;
-        if (wanted is null && !(IsJob && state == TaskState.Complete))
+        string error = task.Status?.Err ?? "";
+        bool followsFailure = slot is [.., var before, var last] && last == task && IsFailure(before) && Equals(before.Spec, task.Spec);
+        return state switch
         {
-            bool givenUp = state is TaskState.Complete or TaskState.Failed or TaskState.Rejected && snapshot.UpToDate.Contains(task.Id)
-                && (!IsGlobal
-                    || node is { Status.State: NodeStatus.Types.State.Ready, Spec.Availability: not NodeSpec.Types.Availability.Drain });
-            return givenUp ? new(name, text + ", and will not be restarted", SlotState.GivenUp, task) : null;
-        }
-        if (LostTasks.IsLost(task, _nodes.GetValueOrDefault(task.NodeId)))
-        {
-            return IsGlobal ? null : new(name, "lost (its node is down)", SlotState.Lost, task);
-        }
-        bool isAsDesired = IsJob ? state == TaskState.Complete : state == TaskState.Running && task.DesiredState == state;
-        SlotState progress = state switch
-        {
-            _ when !snapshot.UpToDate.Contains(task.Id) => SlotState.Waiting,
-            TaskState.Running when isAsDesired && TaskReplacement.IsAdvisedIn(why) => SlotState.Differs,
-            _ when isAsDesired => SlotState.Done,
-            <= TaskState.Pending when why.Length > 0 => SlotState.Unschedulable,
-            _ => SlotState.Starting,
+            _ when IsLost(task) => SlotState.Lost,
+            TaskState.Complete when IsJob => SlotState.Done,
+            TaskState.Complete when HasExitedForGood(task) => SlotState.Exited,
+            > TaskState.Running => SlotState.Restarting,
+            TaskState.Running when !IsJob && TaskReplacement.IsAdvisedIn(error) => SlotState.Differs,
+            TaskState.Starting or TaskState.Running when error.Length > 0 => SlotState.Impaired,
+            TaskState.Running => task.DesiredState == state ? SlotState.Done : SlotState.Starting,
+            <= TaskState.Pending when error.Length > 0 => SlotState.Unschedulable,
+            _ when _snapshot.WaitsForData(task) => SlotState.Unschedulable,
+            _ => followsFailure ? SlotState.Restarting : SlotState.Starting,
         };
-        return new(name, progress == SlotState.Waiting ? text + ", to be replaced" : text, progress, task);
     }
 }

@@ -36,7 +36,8 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
     /// <param name="before">The previous verdict, if there is one.</param>
     public static ServiceVerdict Of(Service requested, ServiceSnapshot snapshot, DateTimeOffset now, ServiceVerdict? before)
     {
-        var view = new ProgressView(snapshot);
+        var health = ServiceHealth.Evaluate(snapshot);
+        ProgressView view = health.View;
         Service service = snapshot.Service;
         State? update = service.UpdateStatus?.State;
         string message = service.UpdateStatus?.Message ?? "";
@@ -59,6 +60,14 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
             return new(view, Outcome.Failed, why, ending);
         }
 
+        // An update pauses or rolls back by itself, and a limited number of attempts ends by itself.
+        DateTimeOffset changedAt = requested.Meta?.UpdatedAt?.ToDateTimeOffset() ?? DateTimeOffset.MinValue;
+        bool endsItself = service.HasUnfinishedUpdate() || service.Spec.Task?.Restart is { MaxAttempts: > 0 };
+        if (!endsItself && !health.IsReady && health.FindCrashLoop(changedAt, now) is [.., var last] loop)
+        {
+            return new(view, Outcome.Failed, rolledBack?.Message ?? $"{view.Count}; {loop.Count} tasks failed in a row", EndingOf(last));
+        }
+
         string trend = view.IsConverged || view.IsStuck
             ? string.Join(' ', view.Slots.Select(x => x.Task.Id).Prepend(view.IsStuck ? "stuck" : "as requested"))
             : "";
@@ -68,7 +77,7 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
         ServiceVerdict verdict = view switch
         {
             // Complete tasks stay complete, and without wanted tasks nothing can fail: no need to wait for the monitor time.
-            { IsConverged: true } when view.IsJob || view.Wanted == 0 => new(view, Outcome.Converged, view.Count),
+            { IsConverged: true } when view.RunsToCompletion || view.Wanted == 0 => new(view, Outcome.Converged, view.Count),
             { IsConverged: true } when lasts && !updating =>
                 new(view, Outcome.Converged, $"{view.Count} for {GoDuration.Format(MonitorTime(service, updating))}"),
             { IsStuck: true } when lasts => Stuck(view, rolledBack?.Message),
@@ -76,7 +85,7 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
                 view,
                 Outcome.Open,
                 view.Count,
-                string.Join(", ", view.Slots.Where(x => x.State != SlotState.Done).Take(3).Select(x => $"{x.Name} is {x.Text}"))),
+                string.Join(", ", view.Slots.Where(x => !x.IsDone).Take(3).Select(x => $"{x.Name} is {x.Text}"))),
         };
         return verdict with { _trend = trend, _since = since, _rolledBack = rolledBack };
     }
@@ -112,6 +121,7 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
         {
             SlotState.Unschedulable => "cannot be placed",
             SlotState.Differs => "differ from their spec",
+            SlotState.Impaired => "have a problem on their nodes",
             SlotState.Lost => "are lost on nodes that are down",
             _ => "ended, and the restart policy does not allow another start",
         };

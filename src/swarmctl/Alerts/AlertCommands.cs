@@ -66,7 +66,9 @@ internal static class AlertCommands
         s.WriteList(
             (await ClientOf(s).ListIncidentsAsync(request, cancellationToken: ct).OrUnsupportedAsync()).Incidents,
             ["ID", "Kind", "Subject", "Started", "Ended", "Summary"],
-            i => [i.Id, i.Kind, i.Subject, HumanTime.Ago(i.StartedAt, s.Now), HumanTime.Ago(i.EndedAt, s.Now), i.Summary]);
+            i => [i.Id, i.Kind, i.Subject, HumanTime.Ago(i.StartedAt, s.Now), HumanTime.Ago(i.EndedAt, s.Now), SummaryOf(i)]);
+
+        static string SummaryOf(Incident i) => i.Severity == ProblemSeverity.Critical ? $"{i.Summary} (critical)" : i.Summary;
     }
 
     private static Client ClientOf(Session s) => new(s.Connection.Invoker);

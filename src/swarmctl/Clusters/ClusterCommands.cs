@@ -47,7 +47,7 @@ internal static class ClusterCommands
         CommandFactory.Make("ls", "List clusters", ListAsync, Filter, Quiet),
         ClusterMarkDownCommand.Make(),
         ClusterFinalizeCommand.Make(),
-        CommandFactory.Make("status", "Show the health of the managers, quorum, nodes and services", ClusterStatusCommand.RunAsync),
+        ClusterStatusCommand.Make(),
         ClusterUnlockCommand.Make(),
         ClusterUpgradeCommand.Make(),
         CommandFactory.Make("unlock-key", "Get the unlock key for a cluster", UnlockKeyAsync, Words),

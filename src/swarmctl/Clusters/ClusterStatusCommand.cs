@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Globalization;
 using Skep.Api;
 using Skep.V1;
@@ -9,13 +10,22 @@ namespace Swarmctl.Clusters;
 /// <summary><c>cluster status</c>: shows the managers, how many of them may fail, and what is wrong with services and streams.</summary>
 internal static class ClusterStatusCommand
 {
-    public static async Task RunAsync(Session s, CancellationToken ct)
+    private static readonly Option<bool> Check = new("--check")
+    {
+        Description = "Exit with 1 if there are warnings, 2 if a problem is critical, and 3 if the leader cannot tell",
+    };
+
+    public static Command Make() =>
+        CommandFactory.Make("status", "Show the health of the managers, quorum, nodes and services", RunAsync, Check);
+
+    private static async Task RunAsync(Session s, CancellationToken ct)
     {
         ManagersStatus status = await new Managers.ManagersClient(s.Connection.Invoker).StatusAsync(new(), cancellationToken: ct);
         status.Streams = await StreamsSection.ReadAsync(s, ct);
         status.Workload = status.HasQuorum ? await WorkloadSection.ReadAsync(s, ct) : null;
         status.FullDisks = await DisksSection.ReadAsync(s, status, ct);
         status.NodeLoss = await NodeLossSection.ReadAsync(s, status, ct);
+        s.ExitCode = s.Flags.GetValue(Check) ? StatusVerdict.ExitCodeOf(status) : 0;
         if (s.Json)
         {
             s.WriteJson(status);
@@ -71,6 +81,7 @@ internal static class ClusterStatusCommand
         {
             StreamsSection.Write(s.Output, streams);
         }
+        StatusVerdict.Write(s.Output, status.Workload ?? new());
     }
 
     private static TabText Table(ManagersStatus status, DateTimeOffset now)

@@ -197,7 +197,7 @@ internal static class ServiceProgress
             // As many slots as fit on the screen.
             foreach (SlotProgress slot in one.Verdict.View.Slots.Take(rows))
             {
-                Style style = slot.State == SlotState.Done ? new(Color.Green) : Style.Plain;
+                Style style = slot.IsDone ? new(Color.Green) : Style.Plain;
                 grid.AddRow(new Text(slot.Name), new Text(OneLine.Of(slot.Text), style));
             }
         }

@@ -173,6 +173,7 @@ internal static class DeployCommand
             default:
                 output.WriteLine($"Stack {name} is deployed.");
                 PortText.Write(output, stack.Services);
+                await StackRoutes.WriteAsync(s, output, stack.Services, ct);
                 break;
         }
     }

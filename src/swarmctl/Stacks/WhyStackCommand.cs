@@ -28,8 +28,12 @@ internal static class WhyStackCommand
         string name = ComposeFlags.NameOf(s);
         GetStackResponse stack = await StackCalls.CallAsync(s, c => c.GetAsync(new() { Name = name }, cancellationToken: ct));
         List<ServiceRow> troubled = [.. stack.Services.Where(static x => !IsReady(x)).OrderBy(static x => x.State)];
-        List<ServiceExplanation> explained =
-            [.. (await Task.WhenAll(troubled.Take(MaxExplained).Select(x => ExplainAsync(s, x, ct)))).OfType<ServiceExplanation>()];
+
+        // A service that is ready may still have a route or a port that does not work.
+        IEnumerable<ServiceRow> exposed = stack.Services.Where(static x => IsReady(x) && (x.Ports.Count > 0 || StackRoutes.MayHaveAny(x)));
+        IEnumerable<ServiceRow> asked = troubled.Concat(exposed).Take(MaxExplained);
+        ServiceExplanation?[] all = await Task.WhenAll(asked.Select(x => ExplainAsync(s, x, ct)));
+        List<ServiceExplanation> explained = [.. all.OfType<ServiceExplanation>().Where(static x => !x.Converged || IsImpaired(x))];
         if (s.Json)
         {
             WriteJson(s, stack, explained);
@@ -56,6 +60,9 @@ internal static class WhyStackCommand
                 $"\nand {troubled.Count - MaxExplained} more services that are not ready: see swarmctl stack services {name}");
         }
     }
+
+    private static bool IsImpaired(ServiceExplanation service) => service.Reasons.Any(static reason => reason.Kind
+        is Reason.Types.Kind.Route or Reason.Types.Kind.SiteCertificate or Reason.Types.Kind.Network or Reason.Types.Kind.NodeNetwork);
 
     private static bool IsReady(ServiceRow service) =>
         service.State is ServiceRow.Types.State.Running or ServiceRow.Types.State.Complete or ServiceRow.Types.State.Stopped

@@ -106,8 +106,8 @@ internal static class VolumeCommands
         if (nodes.Count > 0)
         {
             s.Around.Warn(
-                $"volumes are unchecked on {UserText.List(nodes)}, so a task may start on missing data. The check needs "
-                + "0.4.0 or later there and on all managers, and access to the engine's directory");
+                $"some volumes are unchecked on {UserText.List(nodes)}, so a task may start on missing data. The check needs "
+                + "0.4.0 or later there and on all managers, and access to the engine's directory, on a disk that is not full");
         }
     }
 

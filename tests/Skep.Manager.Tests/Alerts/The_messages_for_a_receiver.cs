@@ -40,6 +40,24 @@ public sealed class The_messages_for_a_receiver
         Assert.Contains("https://skep.test/#/nodes", (string?)Body(Kind.Slack)["text"]);
     }
 
+    [Fact]
+    public void Tell_an_incident_that_has_got_worse_from_its_first_message()
+    {
+        var first = new Alert(new(Of("a", 0).Incident) { Severity = ProblemSeverity.Warning }, IsEnd: false, "cluster", null);
+        Alert worse = first with
+        {
+            Incident = new(first.Incident) { Severity = ProblemSeverity.Critical, Escalations = 1, HasChangedSeverity = true },
+        };
+
+        JsonArray alerts = JsonNode.Parse(AlertBody.Of(worse, Kind.Alertmanager, Start))!.AsArray();
+
+        Assert.NotEqual(first.Id, worse.Id);
+        Assert.Equal("critical", (string?)JsonNode.Parse(AlertBody.Of(worse, Kind.Webhook, Start))!["severity"]);
+        Assert.Equal(
+            [("critical", true), ("warning", false)],
+            alerts.Select(static alert => ((string?)alert!["labels"]!["severity"], (DateTime)alert["endsAt"]! > Start.UtcDateTime)));
+    }
+
     private static StoredIncident Of(string id, int start, int? end = null) => new()
     {
         Incident = new() { Id = id, StartedAt = At(start), EndedAt = end is { } seconds ? At(seconds) : null },

@@ -1,7 +1,7 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
-using Skep.Manager.Incidents;
+using Skep.Manager.Problems;
 using Skep.Manager.Tests.Support;
 
 namespace Skep.Manager.Tests.Dispatch;
@@ -24,7 +24,7 @@ public sealed class A_second_machine_with_a_nodes_identity
         Assert.Equal(StatusCode.AlreadyExists, (await clone.EndAsync("the refusal")).StatusCode);
         Assert.Equal(("db-1", "10.0.0.7"), (f.Node("n1").Description.Hostname, f.Node("n1").Status.Addr));
         await f.HeartbeatAsync("n1", session);
-        Finding finding = Assert.Single(ClusterFindings.OfClones(f.Store.Read(view => ClonedNodes.Recent(view, f.Time.GetUtcNow()))));
+        Problem finding = Assert.Single(ClonedNodes.FindProblems(f.Store.CaptureLists(), f.Time.GetUtcNow()));
         Assert.Equal(
             "The machine db-copy at 10.0.0.8 has the identity of node db-1, which is running at 10.0.0.7, and was refused as a clone",
             finding.Describe().Summary);

@@ -62,7 +62,8 @@ internal sealed class ImageCluster : IDisposable
     public async Task<IList<ImageRow>> ListAsync(params string[] anyLabel) =>
         (await Api.List(new() { AnyLabel = { anyLabel } }, Call)).Images;
 
-    public Task<List<string>> ProblemsAsync() => Leader.Parts.ProblemsAsync(CancellationToken.None);
+    public async Task<List<string>> ProblemsAsync() =>
+        (await Leader.Parts.FindProblemsAsync(CancellationToken.None)).ConvertAll(static problem => problem.Describe().Detail);
 
     public ImageCollector NewCollector() => new(Store, Leader.Parts.Uses, Time, _log);
 

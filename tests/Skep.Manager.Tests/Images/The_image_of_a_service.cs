@@ -130,6 +130,7 @@ public sealed class The_image_of_a_service : IDisposable
         cluster.Manager.Run(5);
         using var images = new ImageCluster(managers: 1, cluster.Store);
         var why = new WhyExplainer(cluster.Store, cluster.Manager.Waiting, new(), cluster.Manager.Time) { Images = images.Leader.Parts };
+        why.Problems.Add(() => images.Leader.Parts.LastProblems);
 
         IList<Reason> reasons = (await why.WhyService(new() { Service = "shop_web" }, ImageCluster.Call)).Service.Reasons;
 

@@ -139,7 +139,7 @@ public sealed class An_update_with_canaries
 
         c.Update(Image("v3"), seconds: 60);
         Assert.Equal("v1 v1 v1 v3", c.Images);
-        Assert.NotNull(Assert.Single(c.Incidents).EndedAt);
+        Assert.NotNull(Assert.Single(c.Incidents, static incident => incident.Kind == "service").EndedAt);
         c.Traffic = new(1000, errors, IsComplete: true);
         c.Run(40);
 

@@ -66,6 +66,8 @@ internal sealed class RolloutCluster
 
     public ServiceExplanation Why => Stacks.Why.WhyService(new() { Service = Id }, StackCluster.Call).Result.Service;
 
+    public ClusterStatusResponse Status => Stacks.Why.ClusterStatus(new(), StackCluster.Call).Result;
+
     public IList<Fix> Fixes => Stacks.Why.Fixes(new() { ServiceId = Id }, StackCluster.Call).Result.Fixes;
 
     private RolloutsService Rollouts => new(Stacks.Store, Stacks.Why, Manager.Time);
@@ -78,8 +80,8 @@ internal sealed class RolloutCluster
         Autoscaler = new(
             Stacks.Store, new(task => Cores(task), _ => Traffic, _ => Lag is { } lag ? (lag, true) : null), Manager.Time, Stacks.Log);
         _scale = Autoscaler.Begin();
-        _outages = new(Stacks.Store, Stacks.Routes.UnreachablePorts, Manager.Time, Stacks.Log);
-        _recorder = new(new StoredIncidents(Stacks.Store), Findings, Manager.Time, Stacks.Log);
+        _outages = new(Stacks.Store, Stacks.Routes.UnreachablePorts, _ => Traffic, Manager.Time, Stacks.Log);
+        _recorder = new(new StoredIncidents(Stacks.Store), Stacks.Why.Problems.FindAll, Manager.Time, Stacks.Log);
     }
 
     public void Run(int seconds)
@@ -124,13 +126,6 @@ internal sealed class RolloutCluster
         failed.Status = new() { State = TaskState.Failed, Timestamp = Manager.Now.ToTimestamp(), Container = new() { ExitCode = 137 } };
         tx.Update(failed);
     });
-
-    private IEnumerable<Finding> Findings()
-    {
-        WhySnapshot cluster = Stacks.Why.Digest.Snapshot();
-        return ClusterFindings.OfNodes(Stacks.Store, cluster.Nodes, new(), cluster.Now)
-            .Concat(ServiceFindings.Of(Stacks.Why.Digest.Services(static _ => true), cluster));
-    }
 
     private Service Admit(ServiceSpec spec, string author, Func<Admission, Service?> admit)
     {

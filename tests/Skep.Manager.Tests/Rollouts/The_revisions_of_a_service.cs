@@ -66,7 +66,7 @@ public sealed class The_revisions_of_a_service
     public void Fail_for_a_slow_crash_loop_that_outlasts_the_monitor_period()
     {
         _c.Manager.FateOf = static _ => Fate.FailsAfter(20);
-        _c.Update(Image("v2"), seconds: 70);
+        _c.Update(Image("v2"), seconds: 95);
         _c.Update(static s => s.Task.ForceUpdate++, seconds: 0);
         for (int look = 0; look < 20; look++, _c.Run(5))
         {

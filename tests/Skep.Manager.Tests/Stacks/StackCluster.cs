@@ -70,6 +70,11 @@ internal sealed class StackCluster : IProposer
             Routes = Routes,
             TroubledStacks = () => StoredDeployments.Troubled(Store),
         };
+        Why.Problems
+            .Add(() => NodeProblems.Find(Store, Why.Digest, new()))
+            .Add(() => ServiceProblems.Find(Why.Digest))
+            .Add(() => DeploymentProblems.Find(Store, Why.Digest))
+            .Add(Routes.FindProblems);
         Stacks = new(Store, _fleet, Why, Manager.Time, Log);
         Manager.Start(Stacks.NewDeployer());
         Manager.Start(Stacks.NewSweeper());

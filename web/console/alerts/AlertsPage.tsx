@@ -50,9 +50,9 @@ export function AlertsPage() {
           ],
           [
             "State",
-            ({ ended_at: end }) => (
+            ({ ended_at: end, severity }) => (
               <Detailed detail={end && <Ago time={end} />}>
-                <State tone={end ? "idle" : "bad"}>{end ? "ended" : "open"}</State>
+                {end ? <State tone="idle">ended</State> : <State tone={severity === "WARNING" ? "warning" : "bad"}>open</State>}
               </Detailed>
             ),
           ],

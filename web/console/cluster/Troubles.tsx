@@ -40,10 +40,14 @@ export function Troubles({ services, nodes, managers, others, isComplete }: Prop
       </p>
     ) : null;
   }
+  const isCritical =
+    illNodes.length > 0 ||
+    others.some(({ severity }) => severity === "CRITICAL") ||
+    services?.rows?.some((service) => toneOfService(service) === "bad");
   return (
     <Card
       title="Needs attention"
-      tone={illNodes.length || services?.rows?.some((service) => toneOfService(service) === "bad") ? "bad" : "warning"}
+      tone={isCritical ? "bad" : "warning"}
       actions={
         <>
           {moreServices > 0 && <a href={pathTo("services")}>{counted(moreServices, "more service")}</a>}

@@ -1,31 +1,27 @@
-import type { ClusterStatusResponse, Incident } from "@contracts";
+import type { ClusterProblem, ClusterStatusResponse } from "@contracts";
 import { useWatch } from "../api/watch";
 import { counted } from "../text/format";
 
-export type OtherTrouble = Pick<Incident, "subject" | "summary" | "page">;
+export type OtherTrouble = Pick<ClusterProblem, "subject" | "summary" | "page" | "severity">;
 
-/** The problems that the lists of services, nodes and managers do not show. */
+// These have rows of their own, with more to see and to do.
+const SHOWN_ELSEWHERE = new Set(["service", "node", "network", "manager"]);
+
+/** The problems that the lists of services, nodes and managers do not show: the worst of each kind. */
 export function useOtherTroubles(seesCluster: boolean, status?: ClusterStatusResponse) {
-  const incidents = useWatch("Alerts/ListIncidents", seesCluster && {});
-  const streams = useWatch("StreamsOverview/Status", seesCluster && {});
   const coordination = useWatch("CoordinationOverview/Status", seesCluster && {});
-  const troubles: OtherTrouble[] = [
-    ...(incidents.response?.incidents?.filter(({ kind }) => kind === "disk") ?? []),
-    ...firstOf("Cloned machines", "nodes", status?.clone_problems),
-    ...firstOf("Routes", "routes", status?.route_problems, status?.more_route_problems),
-    ...firstOf("Volumes", "volumes", status?.volume_problems),
-    ...firstOf("Images", "managers", status?.image_problems),
-    ...firstOf("Alerts", "alerts", status?.alert_problems),
-  ];
-  if (streams.response?.brokers && !streams.response.is_healthy)
-    troubles.push({ subject: "Streams", page: "streams", summary: streams.response.findings?.[0]?.text });
+  const problems = status?.problems?.filter(({ kind = "" }) => !SHOWN_ELSEWHERE.has(kind)) ?? [];
+  const kinds = [...new Set(problems.map(({ kind }) => kind))];
+  const troubles = kinds.flatMap((kind) => firstOf(problems.filter((problem) => problem.kind === kind)));
   if (coordination.response?.addresses && !coordination.response.has_leader) {
-    troubles.push({ subject: "Coordination", page: "coordination", summary: "It has no leader, so clients cannot write." });
+    const summary = "It has no leader, so clients cannot write.";
+    troubles.push({ subject: "Coordination", page: "coordination", summary, severity: "CRITICAL" });
   }
-  return { troubles, watched: [incidents, streams, coordination] };
+  return { troubles, watched: [coordination] };
 }
 
-function firstOf(subject: string, page: string, [first, ...rest]: string[] = [], unlisted = 0): OtherTrouble[] {
-  const more = rest.length + unlisted;
-  return first ? [{ subject, page, summary: more ? `${first} (and ${counted(more, "more problem")})` : first }] : [];
+function firstOf([first, ...rest]: ClusterProblem[]): OtherTrouble[] {
+  if (!first) return [];
+  const text = first.detail ?? `${first.summary}. ${first.fix}`;
+  return [{ ...first, summary: rest.length ? `${text} (and ${counted(rest.length, "more problem")})` : text }];
 }

@@ -28,7 +28,7 @@ token.follow(dismiss);
 export const ask = (asked: Question): void => question.set(asked);
 
 /** Confirms, then does what `swarmctl NOUN remove NAME` does. */
-export function askToRemove(noun: string, name: string, consequence: string, run: Question["run"]): void {
+export function askToRemove(noun: string, name: string, consequence: Question["body"], run: Question["run"]): void {
   ask({
     title: `Remove the ${noun} ${name}?`,
     body: <p>{consequence}</p>,

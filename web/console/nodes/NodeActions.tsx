@@ -1,13 +1,17 @@
 import type { NodeRow } from "@contracts";
 import { call } from "../api/client";
+import { useWatch } from "../api/watch";
 import { ask, askToRemove } from "../frame/Dialog";
 import { goTo } from "../frame/route";
 import { swarmctl } from "../parts/Command";
 import { LabelsField } from "../parts/Form";
+import { counted } from "../text/format";
 import { pairsOf } from "../text/pairs";
 import { useRights } from "../users/permissions";
 import { changeNode } from "./change";
 import { DrainPreview } from "./NodeLoss";
+
+const MAX_VOLUMES = 10;
 
 const CHANGES = {
   Activate: { spec: { availability: "ACTIVE" }, effect: "It accepts new tasks again." },
@@ -72,8 +76,28 @@ const editLabels = ({ id, name = "", labels }: NodeRow) =>
     done: `Updated ${name}.`,
   });
 
+function VolumesOfNode({ nodeId }: { nodeId?: string }) {
+  const names = useWatch("Volumes/List", {})
+    .response?.volumes?.filter(({ copies }) => copies?.some((copy) => copy.node_id === nodeId && !copy.released))
+    .map(({ name }) => name);
+  return names?.length ? (
+    <span class="note warning">
+      It has the only current copy of {counted(names.length, "volume")}: {names.slice(0, MAX_VOLUMES).join(", ")}. Their tasks wait until
+      you restore or release them.
+    </span>
+  ) : null;
+}
+
 const remove = ({ id, name = "" }: NodeRow) =>
-  askToRemove("node", name, "It must be a worker that is down. To return, it must join the cluster again.", async () => {
-    await call("Control/RemoveNode", { node_id: id });
-    goTo("nodes");
-  });
+  askToRemove(
+    "node",
+    name,
+    <>
+      It must be a worker that is down. To return, it must join the cluster again.
+      <VolumesOfNode nodeId={id} />
+    </>,
+    async () => {
+      await call("Control/RemoveNode", { node_id: id });
+      goTo("nodes");
+    },
+  );

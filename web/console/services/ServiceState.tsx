@@ -16,10 +16,12 @@ const TONES: Record<ServiceRow_State, Tone> = {
   STOPPED: "idle",
 };
 
-export const toneOfService = ({ state = "UNKNOWN" }: ServiceRow): Tone => TONES[state];
+/** A service without a running task is red, whatever has caused that. */
+export const toneOfService = ({ state = "UNKNOWN", is_down: isDown }: ServiceRow): Tone =>
+  isDown && TONES[state] === "warning" ? "bad" : TONES[state];
 
-export function ServiceState({ service: { state = "UNKNOWN" } }: { service: ServiceRow }) {
-  return <State tone={TONES[state]}>{words(state)}</State>;
+export function ServiceState({ service }: { service: ServiceRow }) {
+  return <State tone={toneOfService(service)}>{words(service.state ?? "UNKNOWN")}</State>;
 }
 
 export const taskCount = (service: ServiceRow): string =>

@@ -35,9 +35,9 @@ export const SECTION_FOR: Partial<Record<Reason_Kind, string>> = {
   IMAGE: "secrets",
 };
 
-/** A manager's advice without the sentences that need a terminal. Links and buttons take their place. */
+/** A manager's advice without the sentences that need a terminal. Links and buttons take their place, except for volumes. */
 export const withoutCommands = (advice = ""): string =>
   advice
     .split(/(?<=\.) /)
-    .filter((sentence) => !/swarmctl|\s--\w/.test(sentence))
+    .filter((sentence) => sentence.includes("swarmctl volume") || !/swarmctl|\s--\w/.test(sentence))
     .join(" ");

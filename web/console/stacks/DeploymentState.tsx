@@ -1,5 +1,6 @@
-import type { Deployment, Deployment_State, DeploymentStep, DeploymentStep_State, PlannedObject_Action } from "@contracts";
+import type { Deployment, Deployment_State, DeploymentStep, DeploymentStep_State, PlannedObject_Action, ServiceRow } from "@contracts";
 import { State, type Tone } from "../parts/State";
+import { toneOfService } from "../services/ServiceState";
 
 const DEPLOYMENTS: Record<Deployment_State, [Tone, string]> = {
   RUNNING: ["busy", "deploying"],
@@ -29,6 +30,14 @@ export const actionText = (action: PlannedObject_Action = "NONE"): string => ACT
 export function DeploymentState({ deployment: { state = "RUNNING" } }: { deployment: Deployment }) {
   const [tone, text] = DEPLOYMENTS[state];
   return <State tone={tone}>{text}</State>;
+}
+
+/** A deployment that has succeeded says nothing about the present. */
+export function StackState({ services, deployment }: { services: ServiceRow[]; deployment?: Deployment }) {
+  const tones = services.map(toneOfService);
+  const worst = (["bad", "warning"] as const).find((tone) => tones.includes(tone));
+  if (worst && (!deployment || deployment.state === "SUCCEEDED")) return <State tone={worst}>needs attention</State>;
+  return deployment ? <DeploymentState deployment={deployment} /> : null;
 }
 
 export function StepState({ step: { state = "WAITING" } }: { step: DeploymentStep }) {

@@ -14,7 +14,7 @@ import { Ports } from "../services/ServiceState";
 import { count, visible } from "../text/format";
 import { useRights } from "../users/permissions";
 import { Deployments } from "./Deployments";
-import { actionText, DeploymentState, StepState } from "./DeploymentState";
+import { actionText, StackState, StepState } from "./DeploymentState";
 import { DEPLOY_PATH, STACK_LABEL } from "./names";
 import { explained } from "./support";
 
@@ -43,7 +43,7 @@ export function StackPage({ name }: { name: string }) {
     </>
   );
   return (
-    <Page title={name} state={deployment && <DeploymentState deployment={deployment} />} actions={canChange && actions}>
+    <Page title={name} state={<StackState services={services} deployment={deployment} />} actions={canChange && actions}>
       <ErrorNote error={stack.error} />
       {deployment && <Steps deployment={deployment} services={services} />}
       <Card title="Services">

@@ -6,7 +6,7 @@ import { ask } from "../frame/Dialog";
 import { NodeLink } from "../frame/Links";
 import { useQuery } from "../frame/query";
 import { NodeField } from "../nodes/change";
-import { Command } from "../parts/Command";
+import { Command, swarmctl } from "../parts/Command";
 import { Field } from "../parts/Form";
 import { Chips, Page } from "../parts/Layout";
 import { TableCard } from "../parts/List";
@@ -53,6 +53,7 @@ export function VolumesPage() {
             (copy) => (
               <Detailed detail={copy.operation}>
                 <CopyState {...copy} />
+                {needsRestore(copy) && <Command line={restoreCommand(copy)} />}
               </Detailed>
             ),
           ],
@@ -63,7 +64,7 @@ export function VolumesPage() {
             (copy) =>
               canChange && (
                 <>
-                  {!copy.released && <button onClick={() => move(copy.name)}>Move</button>}
+                  {!copy.released && !needsRestore(copy) && <button onClick={() => move(copy.name)}>Move</button>}
                   {!copy.services && (
                     <button class="destructive" onClick={() => remove(copy.name, copy)}>
                       Remove
@@ -82,8 +83,17 @@ export function VolumesPage() {
   );
 }
 
-function CopyState({ incomplete, released, services, fault }: LocalVolumeCopy) {
+const isLost = (nodeState = "") => ["down", "disconnected", "removed"].includes(nodeState);
+
+const needsRestore = ({ released, fault = "", node_state: node }: LocalVolumeCopy) =>
+  !released && (isLost(node) || ["missing", "outdated", "replaced"].includes(fault));
+
+const restoreCommand = ({ name, node_state: node }: LocalVolumeCopy & { name: string }) =>
+  swarmctl("volume", "restore", name, "--replace", ...(isLost(node) ? ["--node", "NODE"] : []));
+
+function CopyState({ incomplete, released, services, fault, node_state: node }: LocalVolumeCopy) {
   if (fault) return <State tone="bad">{fault}</State>;
+  if (!released && isLost(node)) return <State tone={services ? "bad" : "warning"}>unavailable</State>;
   if (incomplete) return <State tone="warning">incomplete</State>;
   return services && !released ? <State tone="good">in use</State> : <State tone="idle">{released ? "released" : "unused"}</State>;
 }

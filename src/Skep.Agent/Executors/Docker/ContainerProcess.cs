@@ -9,6 +9,9 @@ internal sealed class ContainerProcess(ContainerWatch watch, ContainerStop stop,
     private long _pid;
     private bool _isVisible, _hasExited;
 
+    /// <summary>Whether the engine has been unavailable since it last showed the container as running.</summary>
+    public bool HasLostEngine { get; private set; }
+
     /// <summary>The state of a container that was started.</summary>
     /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
     /// <exception cref="TaskRejectedException">Someone has started the container again after its exit.</exception>
@@ -19,13 +22,19 @@ internal sealed class ContainerProcess(ContainerWatch watch, ContainerStop stop,
         {
             inspection = await watch.RecentAsync(ct);
         }
-        catch (TaskTemporaryException e) when (_isVisible && !Directory.Exists($"/proc/{_pid}"))
+        catch (TaskTemporaryException e)
         {
+            HasLostEngine = true;
+            if (!_isVisible || Directory.Exists($"/proc/{_pid}"))
+            {
+                throw;
+            }
             _hasExited = true;
             await (network?.WithdrawAsync(ct) ?? Task.CompletedTask);
             throw new TaskTemporaryException($"{e.Message}; the container's process has exited", e);
         }
 
+        HasLostEngine &= inspection.Container?.State?.Running != true;
         if (inspection.Container is { State: { Running: true } state } container && state.Pid != _pid)
         {
             // A withdrawal is permanent.

@@ -189,6 +189,10 @@ internal sealed class DockerController : IController, IReachableController, IExe
             if (inspection.HasEnded)
             {
                 int code = (int)container.State!.ExitCode;
+                if (code == 0 && WasStoppedWithEngine(container))
+                {
+                    throw new TaskRejectedException("the container was stopped by a shutdown of its engine or its machine");
+                }
                 if (code == 0)
                 {
                     return;
@@ -349,5 +353,14 @@ internal sealed class DockerController : IController, IReachableController, IExe
         {
             await network.UntilAttachedAsync(ct);
         }
+    }
+
+    // A server exits with 0 on the engine's stop signal, and would pass for one that has finished. A job must not run twice on a guess.
+    private bool WasStoppedWithEngine(ContainerInspectResponse container)
+    {
+        DateTimeOffset boot = _services.Options.Time.GetUtcNow() - TimeSpan.FromMilliseconds(Environment.TickCount64);
+        bool hasEndedBeforeBoot =
+            DateTimeOffset.TryParse(container.State!.FinishedAt, CultureInfo.InvariantCulture, out DateTimeOffset end) && end < boot;
+        return _task.JobIteration is null && _task.ServiceId.Length > 0 && (_process.HasLostEngine || hasEndedBeforeBoot);
     }
 }

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Problems;
 using Skep.Store;
 using Skep.V1;
 
@@ -11,7 +12,9 @@ namespace Skep.Manager.Images;
 /// </summary>
 internal sealed class ImageCensus(List<StoredImageName> names, Dictionary<string, StoredImage> images, ManagerBlobs[] managers)
 {
-    private const int MaxProblems = 20;
+    // Longer than the restart of a manager, and than the copying of a large image.
+    private static readonly TimeSpan LossDelay = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CopyDelay = TimeSpan.FromMinutes(15);
 
     public IReadOnlyList<StoredImageName> Names => names;
 
@@ -86,9 +89,9 @@ internal sealed class ImageCensus(List<StoredImageName> names, Dictionary<string
             : null;
 
     /// <summary>The problems of the managers, then those of the images, the unavailable ones first.</summary>
-    public List<string> Problems()
+    public List<Problem> FindProblems()
     {
-        IEnumerable<string> ofImages =
+        IEnumerable<Problem> ofImages =
             from name in names
             from entry in name.Tags
             let image = images[entry.Digest]
@@ -99,12 +102,21 @@ internal sealed class ImageCensus(List<StoredImageName> names, Dictionary<string
             where entry.Tag.Length > 0 || Deployed.Contains(entry.Digest) || !IsUnavailable(image)
             orderby IsUnavailable(image) descending, name.Name, entry.Tag
             let version = entry.Tag.Length > 0 ? ":" + entry.Tag : "@" + entry.Digest
-            select $"{name.Name}{version}: {problem.Value.Cause}: {problem.Value.Fix}";
-        List<string> all = [.. managers.SelectMany(ProblemsOf), .. ofImages];
-        return all.Count <= MaxProblems
-            ? all
-            : [.. all.Take(MaxProblems - 1), $"and {all.Count - MaxProblems + 1} more: see swarmctl image ls"];
+            let isNeeded = IsUnavailable(image) && Deployed.Contains(entry.Digest)
+            select Describe(name.Name + version, $"{name.Name}{version}: {problem.Value.Cause}: {problem.Value.Fix}", isNeeded);
+        IEnumerable<Problem> ofManagers =
+            from manager in managers
+            from text in ProblemsOf(manager)
+            select Describe(manager.Manager.Name, text, isCritical: false);
+        return [.. ofManagers, .. ofImages];
     }
+
+    private static Problem Describe(string subject, string text, bool isCritical) =>
+        new(ProblemKinds.Image, subject, Problem.CriticalIf(isCritical), isCritical ? LossDelay : CopyDelay, () =>
+            new(subject, text, "See swarmctl image ls", "managers") { Detail = text })
+        {
+            IsReported = true,
+        };
 
     private IEnumerable<string> ProblemsOf(ManagerBlobs manager)
     {

@@ -18,7 +18,12 @@ internal static class Handover
         List<PlannedTask> others = [.. slot.Wanted.Where(t => t != old)];
         bool stopsFirst = cause == HandoverCause.NodeDown || !plan.Settings.StartFirst;
         bool waits = stopsFirst || others.Count > 0 || RestartSupervisor.HasBlockingTask(plan, slot);
-        return plan.Replace(slot, others, waits ? TaskState.Ready : plan.Goal, new(old.Id, cause, stopsFirst), nodeId);
+        PlannedTask next = plan.Replace(slot, others, waits ? TaskState.Ready : plan.Goal, new(old.Id, cause, stopsFirst), nodeId);
+        if (plan.HasFailedSpec && cause != HandoverCause.Update)
+        {
+            plan.KeepSpec(old, next);
+        }
+        return next;
     }
 
     /// <summary>Completes or cancels the handover in a slot, if there is one and it is time.</summary>
@@ -38,7 +43,9 @@ internal static class Handover
         Succession succession = SuccessionOf(next, old);
         if (old.HasEnded || MustLeave(plan, old))
         {
-            plan.Move(old, TaskState.Shutdown);
+            // The slot is restarted with its earlier spec, instead of being left to one that has failed.
+            bool hasFailedSuccessor = plan.HasFailedSpec && plan.IsDirty(old) && !plan.IsDirty(next) && next.Observed != TaskState.Running;
+            plan.Move(hasFailedSuccessor ? next : old, TaskState.Shutdown);
         }
         else if (IsObsolete(plan, old, next, succession))
         {
@@ -105,7 +112,8 @@ internal static class Handover
 
     private static bool IsObsolete(ServicePlan plan, PlannedTask old, PlannedTask next, Succession succession)
     {
-        bool isNextOutdated = plan.IsDirty(next);
+        bool keepsSpec = plan.HasFailedSpec && succession.Cause != HandoverCause.Update;
+        bool isNextOutdated = plan.IsDirty(next) && !keepsSpec;
         if (next.Observed == TaskState.Running && old.Observed != TaskState.Running && !isNextOutdated)
         {
             return false;

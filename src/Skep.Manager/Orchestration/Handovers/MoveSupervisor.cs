@@ -65,6 +65,12 @@ internal static class MoveSupervisor
         {
             return false;
         }
+
+        // A paused update retries its slot beside the task that serves, and may do so for days.
+        if (wanted.Count > 1 && plan.HasFailedSpec && Succession.Of(task.Task)!.Cause == HandoverCause.Update)
+        {
+            return false;
+        }
         if (wanted.Count > 1 || task.Observed != TaskState.Running)
         {
             return true;

@@ -36,7 +36,7 @@ internal static class VolumeHandover
             // An update in progress that has reached this slot may be waiting for the move, such as for a changed constraint.
             if (Handover.HasStarted(old) && (wanted.Count == 1 || IsUpdatePaused(plan)))
             {
-                KeepSpec(plan, old, next.Task);
+                plan.KeepSpec(old, next);
             }
         }
         if (hold.Stage == VolumeHold.Types.Stage.Stopped)
@@ -52,7 +52,7 @@ internal static class VolumeHandover
         {
             if (slot.Wanted.All(t => t == task))
             {
-                KeepSpec(plan, task, plan.Replace(slot, [task], TaskState.Ready).Task);
+                plan.KeepSpec(task, plan.Replace(slot, [task], TaskState.Ready));
             }
             plan.Move(task, TaskState.Remove);
         }
@@ -66,17 +66,6 @@ internal static class VolumeHandover
 
     private static bool IsUpdatePaused(ServicePlan plan) =>
         plan.Service.UpdateStatus?.State is UpdateStatus.Types.UpdateState.Paused or UpdateStatus.Types.UpdateState.RollbackPaused;
-
-    // Only an update rolls out a new spec, because only that watches for failures.
-    private static void KeepSpec(ServicePlan plan, PlannedTask old, SwarmTask next)
-    {
-        if (plan.IsDirty(old) && old.Task is var task)
-        {
-            next.Spec = ImageVolumes.AddTo(task.Spec, plan.Service.Spec, task.Slot);
-            (next.SpecVersion, next.LogDriver) = (task.SpecVersion, task.LogDriver);
-            (next.ServiceAnnotations, next.Endpoint) = (task.ServiceAnnotations, new() { Spec = task.Endpoint?.Spec });
-        }
-    }
 
     private static bool IsUseless(ServicePlan plan, Slot slot, PlannedTask task) => plan.Snapshot.Misplaced.Contains(task.Id)
         || (task.Desired == TaskState.Ready && VolumeHolds.IsSuccessor(task.Task) && slot.Wanted.Any(t => t != task));

@@ -56,7 +56,10 @@ internal sealed class ServiceMemory
         if (before is { Observed: TaskState.Complete or TaskState.Failed or TaskState.Rejected })
         {
             SlotHistory history = HistoryOf(slot);
-            until += history.DelayOf(task.Task.Spec);
+
+            // The failures of a paused update's spec do not delay the earlier one.
+            bool isSameSpec = Equals(before.Task.SpecVersion, task.Task.SpecVersion);
+            until += isSameSpec ? history.DelayOf(task.Task.Spec) : Specs.ServiceDefaults.RestartDelayOf(task.Task.Spec);
             attempt = history.AttemptsAt(task.Task.Spec?.Restart, task.Task.CreatedAt());
         }
         Hold(task.Id, until, attempt);

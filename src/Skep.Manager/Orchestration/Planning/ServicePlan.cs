@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration.Updates;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Manager.Orchestration;
@@ -52,6 +53,9 @@ internal sealed class ServicePlan
 
     /// <summary>The settings of the current or last update, which may be a rollback.</summary>
     public UpdateSettings Settings => field ??= UpdateSettings.Of(Service.Spec, Updater.IsRollback(Service));
+
+    /// <summary>Whether an update has paused, so that the current spec is known to fail. A paused rollback has no better one.</summary>
+    public bool HasFailedSpec => Service.UpdateStatus?.State == UpdateStatus.Types.UpdateState.Paused && Service.IsPausedByFailure();
 
     private DirtyCheck Check => field ??= new(Service);
 
@@ -119,6 +123,18 @@ internal sealed class ServicePlan
         Memory.Hold(added.Id, Now);
         _steps.Add(new TaskStep(Snapshot.ServiceId, [added.Task], moves));
         return added;
+    }
+
+    /// <summary>Gives a new task the spec of its predecessor. Only an update, which watches for failures, rolls out another.</summary>
+    public void KeepSpec(PlannedTask old, PlannedTask added)
+    {
+        if (IsDirty(old))
+        {
+            (SwarmTask task, SwarmTask next) = (old.Task, added.Task);
+            next.Spec = ImageVolumes.AddTo(task.Spec, Service.Spec, task.Slot);
+            (next.SpecVersion, next.LogDriver) = (task.SpecVersion, task.LogDriver);
+            (next.ServiceAnnotations, next.Endpoint) = (task.ServiceAnnotations, new() { Spec = task.Endpoint?.Spec });
+        }
     }
 
     /// <summary>Changes the state of the service's update.</summary>

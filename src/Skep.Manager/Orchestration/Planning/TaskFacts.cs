@@ -1,5 +1,5 @@
 using Docker.Swarmkit.V1;
-using Google.Protobuf.WellKnownTypes;
+using Skep.Specs;
 
 namespace Skep.Manager.Orchestration;
 
@@ -16,16 +16,15 @@ internal static class TaskFacts
     public static bool HasEnded(this SwarmTask task) => task.Observed() > TaskState.Running;
 
     /// <summary>When the task was created.</summary>
-    public static DateTimeOffset CreatedAt(this SwarmTask task) => TimeOf(task.Meta?.CreatedAt);
+    public static DateTimeOffset CreatedAt(this SwarmTask task) => TaskTimes.CreatedAt(task);
 
     /// <summary>When the task was last written.</summary>
-    public static DateTimeOffset UpdatedAt(this SwarmTask task) => TimeOf(task.Meta?.UpdatedAt);
+    public static DateTimeOffset UpdatedAt(this SwarmTask task) => TaskTimes.UpdatedAt(task);
 
     /// <summary>
     /// When the task's state was reported. It prefers the manager's time to the agent's, and Docker's first report has no time.
     /// </summary>
-    public static DateTimeOffset ReportedAt(this SwarmTask task) =>
-        TimeOf(task.Status?.AppliedAt ?? task.Status?.Timestamp ?? task.Meta?.UpdatedAt);
+    public static DateTimeOffset ReportedAt(this SwarmTask task) => TaskTimes.ReportedAt(task);
 
     /// <summary>Whether a node's tasks must be replaced elsewhere: the node is gone, down or drained.</summary>
     public static bool IsLost(Node? node) => IsUnreachable(node) || node!.Spec?.Availability == NodeSpec.Types.Availability.Drain;
@@ -39,9 +38,4 @@ internal static class TaskFacts
     /// </summary>
     public static bool NoLongerBlocks(SwarmTask task, Node? node) =>
         task.HasEnded() || task.Observed() < TaskState.Assigned || IsUnreachable(node);
-
-    private static DateTimeOffset TimeOf(Timestamp? time) =>
-        time is null || time.Nanos is < 0 or > 999_999_999 || Math.Abs(time.Seconds) > 62_000_000_000
-            ? DateTimeOffset.UnixEpoch
-            : time.ToDateTimeOffset();
 }

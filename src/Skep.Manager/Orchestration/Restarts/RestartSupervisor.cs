@@ -154,9 +154,16 @@ internal static class RestartSupervisor
     private static PlannedTask Succeed(ServicePlan plan, Slot slot, PlannedTask task)
     {
         var succession = Succession.Of(task.Task);
-        return Handover.PredecessorOf(slot, task) is { } old
-            ? Handover.Begin(plan, slot, old, succession?.Cause ?? HandoverCause.Update)
-            : plan.Replace(slot, [task], TaskState.Ready, plan.Snapshot.HasMoves ? succession : null);
+        if (Handover.PredecessorOf(slot, task) is { } old)
+        {
+            return Handover.Begin(plan, slot, old, succession?.Cause ?? HandoverCause.Update);
+        }
+        PlannedTask next = plan.Replace(slot, [task], TaskState.Ready, plan.Snapshot.HasMoves ? succession : null);
+        if (plan.HasFailedSpec)
+        {
+            plan.KeepSpec(task, next);
+        }
+        return next;
     }
 
     // Two tasks on one volume corrupt a database, so a tied task waits without a timeout. Without a node it will get the volume's node.

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Convergence;
 using Skep.V1;
 using State = Skep.V1.Revision.Types.State;
 
@@ -13,9 +14,6 @@ internal static class RevisionHealth
     /// <summary>A revision that has been healthy for this long stays healthy: later failures probably have another cause.</summary>
     public static readonly TimeSpan Probation = TimeSpan.FromMinutes(10);
 
-    // A slot has recovered when its task has run this long, and three times as long as any that failed.
-    private static readonly TimeSpan MinRecovery = TimeSpan.FromMinutes(1);
-
     public static bool IsSettled(Revision revision, DateTimeOffset now) =>
         revision.State == State.Healthy && now - revision.HealthyAt.ToDateTimeOffset() >= Probation;
 
@@ -24,14 +22,15 @@ internal static class RevisionHealth
         Revision revision, Service service, SwarmTask[] tasks, Func<SwarmTask, Node?> nodeOf, StoredRouteOutage? outage, DateTimeOffset now)
     {
         var check = new DirtyCheck(service);
-        List<SwarmTask> current = [.. tasks.Where(t => t.DesiredState < TaskState.Remove && service.IsCurrent(t) && Counts(t, nodeOf(t)))];
-        string? failure = FailureOf(service, current, revision.CreatedAt.ToDateTimeOffset(), now)
+        var health = ServiceHealth.Evaluate(HealthInputs.Capture(service, tasks, nodeOf, Counts));
+        string? failure = FailureOf(service, health, revision.CreatedAt.ToDateTimeOffset(), now)
             ?? (outage?.Revision == revision.Number ? RouteOutages.Describe(outage) : null);
+        TimeSpan monitor = ServiceDefaults.TimeOf(service.Spec.Update?.Monitor, ServiceDefaults.UpdateMonitor);
         if (failure is not null)
         {
             (revision.State, revision.Message, revision.HealthyAt) = (State.Failed, failure, null);
         }
-        else if (revision.State != State.Healthy && IsReady(service, current.Where(t => !LostTasks.IsLost(t, nodeOf(t))), now))
+        else if (revision.State != State.Healthy && health.View.Wanted > 0 && health.IsReadyFor(monitor, now))
         {
             (revision.State, revision.Message, revision.HealthyAt) = (State.Healthy, "", now.ToTimestamp());
         }
@@ -44,33 +43,18 @@ internal static class RevisionHealth
             : !check.IsDirty(task, node);
     }
 
-    private static string? FailureOf(Service service, List<SwarmTask> current, DateTimeOffset since, DateTimeOffset now)
+    private static string? FailureOf(Service service, ServiceHealth health, DateTimeOffset since, DateTimeOffset now)
     {
-        List<SwarmTask> failed = current.FindAll(t => t.Observed() is TaskState.Failed or TaskState.Rejected && t.ReportedAt() >= since);
-        if (failed.Count == 0)
+        List<SwarmTask> failed = health.FindFailures(since);
+        if (health.State == ServiceRow.Types.State.Paused && failed.Count == 0)
         {
-            return service.IsPausedByFailure() ? FailureText.OfUpdate(service.UpdateStatus.Message, current) : null;
+            return FailureText.OfUpdate(service.UpdateStatus.Message, health.View.Slots.SelectMany(static slot => slot.History));
         }
-        ILookup<SlotKey, SwarmTask> wanted = current.Where(static t => t.IsWanted()).ToLookup(KeyOf);
-        bool isFailing = service.IsPausedByFailure() || failed.GroupBy(KeyOf).Any(
-            slot => !wanted.Contains(slot.Key) || (slot.Count() > 1 && !wanted[slot.Key].Any(t => HasRecovered(t, slot))));
-        return isFailing ? FailureText.Of(failed.MaxBy(static t => t.ReportedAt())!, (ulong)failed.Count) : null;
-
-        bool HasRecovered(SwarmTask task, IEnumerable<SwarmTask> failures) => task.Observed() == TaskState.Complete
-            || (task.Observed() == TaskState.Running
-                && now - task.ReportedAt() >= failures.Select(static t => 3 * (t.ReportedAt() - t.CreatedAt())).Append(MinRecovery).Max());
+        if (health.Failure is { State: SlotState.GivenUp, Task: var last } && last.ReportedAt() >= since)
+        {
+            return FailureText.Of(last, (ulong)failed.Count);
+        }
+        bool isFailing = health.State == ServiceRow.Types.State.Paused || health.FindCrashLoop(since, now).Count > 0;
+        return isFailing ? FailureText.Of(failed.MaxBy(static task => task.ReportedAt())!, (ulong)failed.Count) : null;
     }
-
-    private static bool IsReady(Service service, IEnumerable<SwarmTask> current, DateTimeOffset now)
-    {
-        TimeSpan monitor = ServiceDefaults.TimeOf(service.Spec.Update?.Monitor, ServiceDefaults.UpdateMonitor);
-        List<SwarmTask> wanted = [.. current.Where(static t => t.IsWanted())];
-        return !service.HasUnfinishedUpdate()
-            && (ulong)wanted.Count >= Math.Max(1, service.Spec.Replicated?.Replicas ?? 0)
-            && wanted.TrueForAll(t => service.Spec.IsJob()
-                ? t.Observed() == TaskState.Complete
-                : t.Observed() == TaskState.Running && now - t.ReportedAt() >= monitor);
-    }
-
-    private static SlotKey KeyOf(SwarmTask task) => task.Slot > 0 ? SlotKey.Numbered(task.Slot) : SlotKey.OnNode(task.NodeId);
 }

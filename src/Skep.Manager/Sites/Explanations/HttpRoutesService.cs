@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
+using Skep.Manager.Problems;
 using Skep.Manager.Sites.Routers;
 using Skep.Specs.Routes;
 using Skep.Store;
@@ -12,8 +13,6 @@ namespace Skep.Manager.Sites.Explanations;
 /// <summary>Lists and explains HTTP routes, and keeps their settings.</summary>
 public sealed partial class HttpRoutesService(ClusterStore store, TimeProvider time, ILogger logger) : HttpRoutes.HttpRoutesBase
 {
-    private const int MaxClusterProblems = 20;
-
     /// <summary>The number of routes that are not served. It is up to date only on the leader.</summary>
     public int UnservedCount => Monitor.UnservedCount;
 
@@ -69,15 +68,7 @@ public sealed partial class HttpRoutesService(ClusterStore store, TimeProvider t
     internal IEnumerable<Reason> ProblemsOf(Service service) =>
         ServiceRoutes.MayHave(service.Spec) ? RouteFindings.OfService(Facts(), service) : [];
 
-    /// <summary>Adds the problems of all routers, routes and certificates.</summary>
-    internal void AddProblemsTo(ClusterStatusResponse status)
-    {
-        List<string> all = [.. RouteFindings.OfCluster(Facts())];
-        status.RouteProblems.Add(all.Take(MaxClusterProblems));
-        status.MoreRouteProblems = (uint)(all.Count - status.RouteProblems.Count);
-    }
-
-    internal IEnumerable<SiteCertificateStatus> TroubledCertificates() => RouteFindings.TroubledCertificates(Facts());
+    internal IEnumerable<Problem> FindProblems() => RouteProblems.Find(Facts());
 
     /// <inheritdoc cref="RouteFindings.UnreachablePorts"/>
     internal Dictionary<string, uint> UnreachablePorts() =>

@@ -105,10 +105,18 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
             ?? facts.ProblemOf(facts.CertificateOf(service, route)) ?? "",
     };
 
-    private string? TaskProblem(Service service, HttpRoute route) => route.Port == 0 ? null
-        : facts.TasksOf(service, route.Port).Exists(static t => t.Serving)
-            ? (facts.WhyNoRouter is null ? facts.WhyUnreachable(service, route.Port) : null)
-        : $"no task is running: see swarmctl service why {service.Spec.Annotations.Name}";
+    private string? TaskProblem(Service service, HttpRoute route)
+    {
+        if (route.Port == 0)
+        {
+            return null;
+        }
+        if (!facts.TasksOf(service, route.Port).Exists(static t => t.Serving))
+        {
+            return $"no task is running: see swarmctl service why {service.Spec.Annotations.Name}";
+        }
+        return facts.WhyNoRouter is null ? facts.WhyUnreachable(service, route.Port) ?? facts.ErrorsOf(service) : null;
+    }
 
     private IEnumerable<string> ProblemsOf(IEnumerable<RouteRow> rows) => rows.SelectMany(row =>
     {

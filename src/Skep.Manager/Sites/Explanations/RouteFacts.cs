@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Sites.Claims;
 using Skep.Manager.Sites.Routers;
 using Skep.Specs.Labels;
@@ -61,6 +62,12 @@ internal sealed class RouteFacts(
         .SelectMany(static r => r.Report?.FailingTasks ?? [], static (router, task) => (router.Name, Task: task))
         .ToLookup(
             static f => (f.Task.TaskId, f.Task.Port), static f => $"router {f.Name} cannot reach port {f.Task.Port}: {f.Task.Problem}");
+
+    private Dictionary<string, StoredRouteOutage> Outages => field ??= RouteOutages.Stored.All(view).ToDictionary(o => o.Key, o => o.Value);
+
+    /// <summary>The lasting errors of a service's tasks; null if there are none.</summary>
+    public string? ErrorsOf(Service service) =>
+        Outages.GetValueOrDefault(service.Id) is { ErrorPercent: > 0 } outage ? RouteOutages.Describe(outage) : null;
 
     /// <summary>The routes that can cause findings. Without routers, Traefik's labels are meant for the user's own Traefik.</summary>
     public ServiceRoutes ReportedRoutesOf(Service service)

@@ -28,20 +28,14 @@ internal static class RouteFindings
         return ReasonsOf(Kind.Route, problems).Concat(ReasonsOf(Kind.SiteCertificate, certificates));
     }
 
-    /// <summary>The problems of routers, then those of routes, then those of certificates.</summary>
-    public static IEnumerable<string> OfCluster(RouteFacts facts)
-    {
-        List<(Service Service, ServiceRoutes Declared)> all = [.. facts.Services.Select(s => (s, facts.ReportedRoutesOf(s)))];
-        IEnumerable<string> routers = facts.Routers.Count == 0 && all.Exists(static s => s.Declared.Routes.Count > 0)
-            ? [$"routes are not served: {facts.WhyNoRouter}"]
-            : facts.Routers.Where(static r => r.Problem is not null).Select(static r => $"router {r.Name}: {r.Problem}");
-        IEnumerable<string> routes =
-            from each in all
-            from problem in Unserved(facts, each.Service, each.Declared, static _ => true)
-                .Concat(Outages(facts, each.Service, each.Declared)).Distinct()
-            select $"service {each.Service.Spec.Annotations.Name}: {problem}";
-        return routers.Concat(routes).Concat(TroubledCertificates(facts).Select(certificate => facts.ProblemOf(certificate)!));
-    }
+    /// <summary>Why routers do not serve routes of a service, whatever its tasks. The texts may name other services.</summary>
+    public static IEnumerable<string> UnservedOf(RouteFacts facts, Service service) =>
+        Unserved(facts, service, facts.ReportedRoutesOf(service), static _ => true).Distinct();
+
+    /// <summary>The ports on which all running tasks fail. No tasks are listed while routers report no failure.</summary>
+    public static IEnumerable<string> OutagesOf(RouteFacts facts, Service service) => PortsOf(facts.ReportedRoutesOf(service))
+        .Where(port => facts.HasFailingTasks && facts.TasksOf(service, port).TrueForAll(static t => t.Problem.Length > 0))
+        .Select(port => facts.WhyUnreachable(service, port)).OfType<string>().Distinct();
 
     /// <summary>The certificates in use that have a problem, by host.</summary>
     public static IEnumerable<SiteCertificateStatus> TroubledCertificates(RouteFacts facts) => facts.Certificates.Values
@@ -67,11 +61,6 @@ internal static class RouteFindings
             let why = facts.WhyNotServed(service, route, isVisible) ?? whyNoRouter
             where why is not null
             select $"route {Claim.Of(route)} is not served: {why}");
-
-    // The ports on which all running tasks fail. No tasks are listed while routers report no failure.
-    private static IEnumerable<string> Outages(RouteFacts facts, Service service, ServiceRoutes declared) => PortsOf(declared)
-        .Where(port => facts.HasFailingTasks && facts.TasksOf(service, port).TrueForAll(static t => t.Problem.Length > 0))
-        .Select(port => facts.WhyUnreachable(service, port)).OfType<string>();
 
     private static IEnumerable<uint> PortsOf(ServiceRoutes declared) =>
         declared.Routes.Select(static r => r.Route.Port).Where(static port => port > 0).Distinct();

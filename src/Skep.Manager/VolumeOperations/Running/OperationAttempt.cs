@@ -77,6 +77,8 @@ internal sealed class OperationAttempt(ClusterStore store, OpenVolumeSession ope
     public Task SetStageAsync(Stage stage, CancellationToken ct) =>
         AdvanceAsync((tx, current) => StoredOperations.SetStage(tx, current, stage), ct);
 
+    public TimeProvider Time => time;
+
     public Task CommitAsync(string snapshot, CancellationToken ct) => AdvanceAsync(
         (tx, current) =>
         {

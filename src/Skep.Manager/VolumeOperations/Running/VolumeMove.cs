@@ -9,6 +9,9 @@ namespace Skep.Manager.VolumeOperations;
 /// <summary>Copies volumes while their tasks run, and the rest while they are stopped. The source's data is only read.</summary>
 internal sealed class VolumeMove(OperationAttempt attempt)
 {
+    // The tasks are stopped meanwhile.
+    private static readonly TimeSpan MarkTimeout = TimeSpan.FromSeconds(5);
+
     // Passes are repeated while they carry more than this, and less than half of the one before.
     private const ulong SmallPassBytes = 64 * 1024 * 1024;
 
@@ -26,7 +29,8 @@ internal sealed class VolumeMove(OperationAttempt attempt)
         await CheckNodesAsync(ct);
         await attempt.WhileStoppedAsync(attempt.Stored.Move.MaxDowntime, FinishAsync, ct);
         await attempt.CommitAsync(snapshot: "", ct);
-        await SupersedeSourcesAsync(ct);
+        await SupersedeSourcesAsync(ct).WaitAsync(MarkTimeout, attempt.Time, ct);
+        await attempt.SetStageAsync(VolumeHold.Types.Stage.Locked, ct);
     }
 
     // Only after the commit, because a failed move continues on the source. If this fails, the node's next report makes up for it.

@@ -18,13 +18,14 @@ public sealed class EngineRestartTests : IDisposable
     public void Dispose() => _moved.Dispose();
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_task_that_ended_while_the_engine_was_away_is_reported_when_it_is_back(bool killed)
+    [InlineData(false, 7)]
+    [InlineData(false, 0)]
+    [InlineData(true, 7)]
+    public async Task A_task_that_ended_while_the_engine_was_away_is_reported_as_failed_when_it_is_back(bool killed, int exitCode)
     {
         await using DockerEngine engine = await DockerEngine.StartAsync();
         await using var run = new DockerRun(engine);
-        SwarmTask task = Shell("trap 'exit 7' TERM; while :; do sleep 0.1; done");
+        SwarmTask task = Shell($"trap 'exit {exitCode}' TERM; while :; do sleep 0.1; done");
         using TaskManager manager = Manage(run, task);
         await UntilAsync(TaskState.Running);
         await (killed ? engine.KillAsync() : engine.StopAsync());

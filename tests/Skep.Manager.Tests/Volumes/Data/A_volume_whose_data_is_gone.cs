@@ -1,7 +1,7 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
-using Skep.Manager.Incidents;
+using Skep.Manager.VolumeOperations;
 using Skep.V1;
 
 namespace Skep.Manager.Tests.Volumes;
@@ -25,7 +25,7 @@ public sealed class A_volume_whose_data_is_gone : CheckedCluster
         Assert.Contains("swarmctl volume restore data --replace", reason.Mend);
         Assert.StartsWith(Missing, Assert.Single(Problems));
         Assert.EndsWith(
-            Missing, Assert.Single(ClusterFindings.OfVolumes(Cluster.Store.Read(VolumeFaults.All))).Describe().Summary);
+            Missing, Assert.Single(Cluster.Store.Read(view => VolumeProblems.Find(view, Cluster.Now))).Describe().Summary);
         Assert.Equal("missing", Assert.Single((await Volumes.Inspect(new() { Name = Data }, null!)).Copies).Fault);
 
         mount();

@@ -1,11 +1,14 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging.Abstractions;
+using Skep.Manager.Incidents;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Problems;
 using Skep.Manager.Recovery;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Stacks;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.Tests.Support;
+using Skep.Manager.VolumeOperations;
 using Skep.Manager.Why;
 using Skep.Scheduling;
 using Skep.Specs;
@@ -39,6 +42,8 @@ public abstract class CheckedCluster : OperationCluster
 
     /// <summary>False for agents of release 0.3.0, which neither report nor ask.</summary>
     protected bool AgentsCheck { get; set; } = true;
+
+    protected int MaxReported { get; set; } = NamedVolumes.MaxReported;
 
     /// <summary>The containers that write to a volume and are not tasks.</summary>
     protected Dictionary<(string Node, string Volume), string> ForeignWriters { get; } = [];
@@ -81,6 +86,27 @@ public abstract class CheckedCluster : OperationCluster
 
     protected ServiceExplanation Why(string service = Db) =>
         _why.WhyService(new() { Service = service }, StackCluster.Call).GetAwaiter().GetResult().Service;
+
+    /// <summary>Records incidents for a while, as a new leader would.</summary>
+    /// <param name="skipped">How far the clock jumps halfway through.</param>
+    /// <returns>Those that are open at the end.</returns>
+    protected List<Incident> ObserveIncidents(int seconds, Action? eachSecond = null, TimeSpan skipped = default)
+    {
+        var log = new StoredIncidents(Cluster.Store);
+        ProblemList problems = new ProblemList()
+            .Add(() => NodeProblems.Find(Cluster.Store, _why.Digest, new()))
+            .Add(() => ServiceProblems.Find(_why.Digest))
+            .Add(() => Cluster.Store.Read(view => VolumeProblems.Find(view, Cluster.Now)));
+        var recorder = new IncidentRecorder(log, problems.FindAll, Cluster.Time, NullLogger.Instance);
+        for (int second = 0; second < seconds; second++)
+        {
+            recorder.StepAsync(default).GetAwaiter().GetResult();
+            Cluster.Time.Advance(second == seconds / 2 ? skipped : TimeSpan.Zero);
+            Run(1);
+            eachSecond?.Invoke();
+        }
+        return [.. log.All().Select(static stored => stored.Incident).Where(static incident => incident.EndedAt is null)];
+    }
 
     protected NodeLoss PreviewDrain(string node) =>
         _why.NodeLoss(new() { NodeId = node }, StackCluster.Call).GetAwaiter().GetResult().Nodes[0];
@@ -140,9 +166,11 @@ public abstract class CheckedCluster : OperationCluster
     /// <summary>Lets a node report all its volumes.</summary>
     protected void Report(string node) => Send(node, () => new()
     {
+        IsTruncated = Disks.Data.Keys.Count(key => key.Node == node) > MaxReported,
         Volumes =
         {
-            Disks.Data.Keys.Where(key => key.Node == node && key.Volume.Length > 0).Select(key => Inspect(node, key.Volume)),
+            Disks.Data.Keys.Where(key => key.Node == node && key.Volume.Length > 0).Order().Take(MaxReported)
+                .Select(key => Inspect(node, key.Volume)),
         },
     });
 

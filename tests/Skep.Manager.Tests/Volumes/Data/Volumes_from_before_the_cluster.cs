@@ -19,6 +19,17 @@ public sealed class Volumes_from_before_the_cluster : CheckedCluster
     }
 
     [Fact]
+    public void Are_adopted_from_a_node_that_has_more_than_it_reports()
+    {
+        (MaxReported, Disks.Data[("n3", "another")]) = (1, 1);
+        Leave("n3", 7);
+
+        Create();
+
+        AssertWritesOn("n3");
+    }
+
+    [Fact]
     public void Do_not_fit_in_a_plan_if_their_node_is_drained()
     {
         Leave("n3", 7);

@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Manager.Incidents;
 using Skep.Manager.Recovery;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Manager.VolumeOperations;
@@ -282,7 +281,7 @@ public sealed class Backups_and_restores : OperationCluster
         Remove();
 
         Assert.Contains("protects a volume that no service uses", Assert.Single(Problems), StringComparison.Ordinal);
-        Assert.Single(ClusterFindings.OfBackups(Cluster.Store.Read(BackupSchedules.WithGaps), Cluster.Now));
+        Assert.Single(VolumeProblems.OfBackups(Cluster.Store.Read(BackupSchedules.WithGaps), Cluster.Now));
     }
 
     [Theory]

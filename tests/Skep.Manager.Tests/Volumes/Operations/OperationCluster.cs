@@ -44,7 +44,8 @@ public abstract class OperationCluster : VolumeCluster
     /// <summary>The number of writes to each volume.</summary>
     protected Dictionary<string, long> Written { get; } = [];
 
-    protected List<string> Problems => Cluster.Store.Read(view => VolumeProblems.Of(view, Cluster.Now));
+    protected List<string> Problems =>
+        Cluster.Store.Read(view => VolumeProblems.Find(view, Cluster.Now)).ConvertAll(static problem => problem.Describe().Detail);
 
     protected bool IsStopped => Cluster.Tasks(Db).TrueForAll(static t => t.Observed() != TaskState.Running);
 

@@ -106,6 +106,25 @@ public sealed class A_bound_directory : AgentCluster
     });
 
     [Fact]
+    public Task A_task_that_an_earlier_release_has_started_elsewhere_takes_the_pin_along() => RunAsync(() =>
+    {
+        Array.ForEach(Nodes, node => Disks.Data[(node, StormStack.Directory)] = 0);
+        Cluster.Write(tx => tx.Create(new Service { Id = "old", Spec = _file.WithBind.Spec, SpecVersion = new() }));
+        RunUntil(() => Containers.Any());
+        SwarmTask task = Cluster.Running("old")[0];
+        string pinned = Nodes.First(node => node != task.NodeId);
+        Cluster.Write(tx =>
+        {
+            ServiceData.SetLabel(tx, tx.Get<Service>("old")!, SkepLabels.BindNode, pinned);
+            tx.Update(new SwarmTask(tx.Get<SwarmTask>(task.Id)!) { ServiceAnnotations = tx.Get<Service>("old")!.Spec.Annotations });
+        });
+
+        Run(3);
+
+        Assert.Equal(task.NodeId, HostBinds.NodeOf(Cluster.Service("old").Spec));
+    });
+
+    [Fact]
     public Task Settings_on_every_node_do_not_hide_where_the_data_is() => RunAsync(() =>
     {
         Array.ForEach(Nodes, node => Disks.Data[(node, "/srv/settings")] = Acknowledged["/settings"] = 1);

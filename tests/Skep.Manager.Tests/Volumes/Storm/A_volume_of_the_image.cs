@@ -156,6 +156,34 @@ public sealed class A_volume_of_the_image : AgentCluster
     });
 
     [Fact]
+    public Task What_was_written_during_a_downgrade_is_awaited_while_its_node_is_down() => RunAsync(() =>
+    {
+        Deploy(_file.Cache);
+        Run(5);
+        Service service = Cluster.Service(IdOf("cache"));
+        string home = NodeOfTask("cache");
+        Cluster.Write(tx => ServiceData.SetLabel(tx, service, SkepLabels.Volumes, SkepLabels.PerNode));
+        Cluster.Drain(home);
+        Agents[home].Engine.KillAll();
+        Acknowledged[Cache] = 0;
+        RunUntilWritten(Cache);
+        Run(1);
+        string other = NodeOfTask("cache");
+
+        Agents[other].Disconnect();
+        Cluster.Set(home, NodeSpec.Types.Availability.Active);
+        Cluster.Write(tx => tx.Update(new Service(tx.Get<Service>(service.Id)!) { Spec = service.Spec }));
+        Cluster.Set(other, NodeStatus.Types.State.Down);
+        Run(20);
+
+        Assert.Contains("may have newer data", AdviceFor("cache"), StringComparison.Ordinal);
+        Cluster.Set(other, NodeStatus.Types.State.Ready);
+        Agents[other].Connect();
+        Run(40);
+        RunUntilWritten(Cache);
+    });
+
+    [Fact]
     public Task A_write_during_an_upgrade_pins_the_service_once_the_last_manager_is_upgraded() => RunAsync(() =>
     {
         var old = new Node { Id = "old", Role = NodeRole.Manager, Spec = new() { DesiredRole = NodeRole.Manager }, Description = new() };

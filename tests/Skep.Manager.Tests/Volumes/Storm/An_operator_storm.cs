@@ -73,10 +73,36 @@ public sealed class An_operator_storm : AgentCluster
                 RunAWhile();
                 Choose([RestartEngine, Partition, LoseNode, Drain, Elect, Elect, TakeClusterBackup, RestoreFromClusterBackup]);
             }
+            if (_random.Next(4) == 0)
+            {
+                AssertOutagesAreNamed();
+            }
             FollowAdvice();
             Assert.All(Disks.Snapshots, static writes => Assert.True(writes > 0));
         }
+
+        // An incident that has recurred ends only after a longer quiet time.
+        Assert.DoesNotContain(ObserveIncidents(seconds: 4, skipped: TimeSpan.FromMinutes(31)), IsOutage);
+
+        static bool IsOutage(Incident incident) => incident.Severity == ProblemSeverity.Critical;
     }
+
+    // Nobody repairs anything for a minute. The engines say which services were of no use, not the store.
+    private void AssertOutagesAreNamed()
+    {
+        if (!ServicesWithoutContainer().Any())
+        {
+            return;
+        }
+        HashSet<string> down = [.. ServicesWithoutContainer()];
+        List<Incident> open = ObserveIncidents(seconds: 60, eachSecond: () => down.IntersectWith(ServicesWithoutContainer()));
+        string[] unnamed = [.. down.Except(open.Select(static incident => incident.Subject))];
+        Assert.True(unnamed.Length == 0, $"no incident names {string.Join(", ", unnamed)}\n{Cluster.Describe()}");
+    }
+
+    private IEnumerable<string> ServicesWithoutContainer() => Cluster.Store.CaptureLists().List<Service>()
+        .Where(static service => service.Spec.Replicated.Replicas > 0).Select(static service => service.Spec.Annotations.Name)
+        .Except(Containers.Select(static container => container.ServiceName));
 
     // The output shows how a failed seed came about.
     private void Choose(Action[] choices)
@@ -259,8 +285,9 @@ public sealed class An_operator_storm : AgentCluster
             RunUntil(() => !HasOperation);
             IEnumerable<string> names = Cluster.Store.Read(static view => view.List<Service>().Select(NameOf).ToList());
             string advice = string.Join('\n', Problems.Concat(names.Select(AdviceFor)));
-            Assert.True(attempts < 20, $"the advice does not help:\n{advice}\n{Deployment}\n{Cluster.Describe()}");
-            Follow(advice);
+            Assert.True(
+                attempts < 20, $"the advice does not help:\n{advice}\n{Deployment}\n{Cluster.Describe()}\n{string.Join(", ", Containers)}");
+            Follow(advice, attempts);
             Run(3);
         }
         _isPruned = false;
@@ -284,7 +311,7 @@ public sealed class An_operator_storm : AgentCluster
             && Containers.Count(static container => container.ExitsAt is null) == 3 + (int)_file.Readers;
     }
 
-    private void Follow(string advice)
+    private void Follow(string advice, int attempts)
     {
         foreach (Match drained in Regex.Matches(advice, @"swarmctl node activate (\w+)"))
         {
@@ -301,11 +328,17 @@ public sealed class An_operator_storm : AgentCluster
             IgnoreRefusal(Restore);
             return;
         }
+        if (attempts > 2 && Regex.Match(advice, @"they do not: swarmctl volume release (\S+) --to (\w+)") is { Success: true } newer)
+        {
+            Release(newer.Groups[1].Value, to: newer.Groups[2].Value);
+        }
         foreach (Match undecided in Regex.Matches(advice, @"of volume (\S+).* was in progress when the cluster was backed up"))
         {
             string volume = undecided.Groups[1].Value;
-            string home = HomeOf(volume, volume == Data ? StormStack.DataPath : SimulatedContainer.ImagePath);
-            IgnoreRefusal(() => Volumes.Release(new() { Name = volume, To = home }, null!).GetAwaiter().GetResult());
+            Release(volume, to: HomeOf(volume, volume == Data ? StormStack.DataPath : SimulatedContainer.ImagePath));
         }
     }
+
+    private void Release(string volume, string to) =>
+        IgnoreRefusal(() => Volumes.Release(new() { Name = volume, To = to }, null!).GetAwaiter().GetResult());
 }

@@ -25,6 +25,8 @@ internal sealed class SimulatedContainer(SimulatedEngine engine, SwarmTask task)
 
     public string Image => task.Spec.Container.Image;
 
+    public string ServiceName => task.ServiceAnnotations.Name;
+
     public bool IsRunning => _hasStarted && !_exit.Task.IsCompleted;
 
     /// <summary>When it will exit; null if it keeps running.</summary>
@@ -34,7 +36,7 @@ internal sealed class SimulatedContainer(SimulatedEngine engine, SwarmTask task)
 
     public void Exit(int code) => _exit.TrySetResult(code);
 
-    public override string ToString() => $"{task.ServiceAnnotations.Name}.{task.Slot} {task.Id[..6]} on {engine.Node}";
+    public override string ToString() => $"{ServiceName}.{task.Slot} {task.Id[..6]} on {engine.Node}";
 
     public Task UpdateAsync(SwarmTask task, CancellationToken ct) => Task.FromResult(_updated = task);
 
@@ -43,6 +45,11 @@ internal sealed class SimulatedContainer(SimulatedEngine engine, SwarmTask task)
         if (!Exists)
         {
             Create();
+        }
+        else if (engine.Containers[task.Id] != this)
+        {
+            // A restored cluster has assigned the task again.
+            throw new TaskTemporaryException("its earlier container is being removed");
         }
     });
 

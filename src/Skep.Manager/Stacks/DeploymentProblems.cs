@@ -1,0 +1,42 @@
+using Skep.Manager.Problems;
+using Skep.Manager.Why;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.Stacks;
+
+/// <summary>The stacks whose latest deployment has failed or is stuck. Their services have problems of their own.</summary>
+internal static class DeploymentProblems
+{
+    // Whoever has started a deployment may be about to correct it.
+    private static readonly TimeSpan Delay = TimeSpan.FromMinutes(1);
+
+    public static IEnumerable<Problem> Find(ClusterStore store, ClusterDigest digest) =>
+        from stack in StoredDeployments.Troubled(store)
+        where !IsRepaired(store.Read(view => StoredDeployments.Find(view, stack.Name)), digest)
+        let text = new ProblemText(
+            stack.Name,
+            stack.State == "stuck" ? "Its deployment is stuck" : "Its latest deployment has failed",
+            $"See swarmctl stack why {stack.Name}, and deploy the stack again",
+            $"stacks/{Uri.EscapeDataString(stack.Name)}")
+        {
+            Detail = $"deployment {stack.State}: {stack.Message}",
+        }
+        select new Problem("deployment", stack.Name, ProblemSeverity.Warning, Delay, () => text);
+
+    // Its services have recovered, or a person has changed them. After an automatic rollback, the file is still not deployed.
+    private static bool IsRepaired(StoredDeployment? deployment, ClusterDigest digest)
+    {
+        if (deployment is not { State: Deployment.Types.State.Failed }
+            || deployment.Steps.Any(static step => step.State == DeploymentStep.Types.State.Skipped))
+        {
+            return deployment is null;
+        }
+        WhySnapshot cluster = digest.Snapshot();
+        HashSet<string> failed =
+            [.. deployment.Steps.Where(static step => step.State == DeploymentStep.Types.State.Failed).Select(static s => s.ServiceId)];
+        List<ServiceDigest> services = digest.Services(service => failed.Contains(service.Id));
+        return services.Count == failed.Count
+            && services.TrueForAll(service => service.HasConverged && cluster.RevisionsOf(service.Service).RollbackCause is null);
+    }
+}

@@ -1,0 +1,60 @@
+using Skep.Manager.Tests.Sites;
+using Skep.Manager.Tests.Stacks;
+using Skep.V1;
+using static Skep.Manager.Tests.Orchestration.LittleManager;
+using static Skep.Manager.Tests.Rollouts.RolloutCluster;
+using State = Skep.V1.Revision.Types.State;
+
+namespace Skep.Manager.Tests.Rollouts;
+
+public sealed class A_service_that_responds_with_errors
+{
+    private readonly RolloutCluster _c = new() { Traffic = new(Requests: 1000, Errors: 10) };
+
+    public A_service_that_responds_with_errors()
+    {
+        _c.Stacks.StartRouter();
+        _c.Update(Label("skep.route", "a.test:80"));
+    }
+
+    [Theory]
+    [InlineData(1000, ProblemSeverity.Critical)]
+    [InlineData(100, ProblemSeverity.Warning)]
+    public void Fails_its_new_revision_and_its_host_and_alerts_but_keeps_running(int errors, ProblemSeverity severity)
+    {
+        _c.Update(Image("v2"));
+        string[] tasks = _c.TaskIds;
+
+        _c.Traffic = new(Requests: 1000, Errors: errors);
+        _c.Run(100);
+
+        string headline = $"{errors / 10}% of requests get a 5xx response";
+        Assert.Equal((State.Failed, headline), (_c.Revisions[0].State, _c.Revisions[0].Message));
+        Assert.Equal((severity, headline), (Assert.Single(_c.Incidents).Severity, _c.Why.Headline));
+        Assert.False(_c.Stacks.Routes.Explain(new() { Host = "a.test" }, StackCluster.Call).Result.Healthy);
+        Assert.Equal(tasks, _c.TaskIds);
+
+        // The errors of the last minute are still in the traffic after the rollback.
+        _c.Restore(0);
+        _c.Run(20);
+        Assert.Equal(("v1 v1 v1", State.Healthy), (_c.Images, _c.Revisions[0].State));
+        _c.Traffic = new(Requests: 1000, Errors: 10);
+        _c.Run(15);
+        Assert.NotNull(Assert.Single(_c.Incidents).EndedAt);
+    }
+
+    [Theory]
+    [InlineData(10, 10, 300)]
+    [InlineData(1000, 1000, 20)]
+    [InlineData(1000, 20, 300)]
+    public void Is_not_judged_by_few_requests_a_short_burst_or_a_small_rise(int requests, int errors, int seconds)
+    {
+        _c.Update(Image("v2"));
+
+        _c.Traffic = new(requests, errors);
+        _c.Run(seconds);
+
+        Assert.True(_c.Why.Converged);
+        Assert.Empty(_c.Incidents);
+    }
+}

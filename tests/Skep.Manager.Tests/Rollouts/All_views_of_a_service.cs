@@ -1,0 +1,123 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
+using Skep.Manager.Tests.Orchestration;
+using Skep.Manager.Tests.Stacks;
+using Skep.Specs;
+using Skep.Specs.Convergence;
+using Skep.V1;
+using Restart = Docker.Swarmkit.V1.RestartPolicy.Types.RestartCondition;
+using RevisionState = Skep.V1.Revision.Types.State;
+using State = Skep.V1.ServiceRow.Types.State;
+
+namespace Skep.Manager.Tests.Rollouts;
+
+/// <summary>
+/// One table of situations for the lists and their metrics, <c>why</c>, the status, alerts, <c>stack deploy</c>, <c>--detach=false</c> and
+/// revisions. Each situation has lasted for two minutes.
+/// </summary>
+public sealed class All_views_of_a_service
+{
+    private static readonly Dictionary<string, Situation> Situations = new()
+    {
+        ["runs"] = new(State.Running, "app"),
+        ["runs on each node"] = new(State.Running, "app", static s => s.Global = new()),
+        ["is an init service"] = new(State.Complete, "exit", static s => s.Task.Restart = Policy(Restart.None)),
+        ["exits with 0 under on-failure"] = new(State.Complete, "exit", static s => s.Task.Restart = Policy(Restart.OnFailure)),
+        ["is a job that completes"] = new(State.Complete, "exit", AsJob),
+        ["is a job that fails"] = new(State.Failing, "crash", AsJob, ProblemSeverity.Warning),
+        ["exits with 0 although it has a port"] = new(State.Failing, "exit", WithPortAndNoRestart, ProblemSeverity.Critical),
+        ["exits with 0 until its attempts run out"] =
+            new(State.Failing, "exit", static s => s.Task.Restart = Policy(Restart.Any, attempts: 1), ProblemSeverity.Critical),
+        ["fails and is not restarted"] =
+            new(State.Failing, "crash", static s => s.Task.Restart = Policy(Restart.None), ProblemSeverity.Critical),
+        ["fails on each node and is not restarted"] = new(State.Failing, "crash", GlobalWithoutRestart, ProblemSeverity.Critical),
+        ["is in a crash loop"] = new(State.Unstable, "crash", Severity: ProblemSeverity.Critical),
+        ["has an image that cannot be pulled"] = new(State.Failing, "missing", Severity: ProblemSeverity.Critical),
+        ["fits on no node"] = new(State.Waiting, "app", Nowhere, ProblemSeverity.Critical),
+        ["is global and fits on no node"] = new(State.Waiting, "app", Nowhere + (static s => s.Global = new()), ProblemSeverity.Critical),
+        ["has a container that differs"] = new(State.Failing, "app", Severity: ProblemSeverity.Warning) { Error = TaskReplacement.Advise },
+        ["has an engine that does not respond"] =
+            new(State.Failing, "app", Severity: ProblemSeverity.Warning) { Error = static _ => "the engine is not responding" },
+    };
+
+    public static TheoryData<string> Names => [.. Situations.Keys];
+
+    private static Action<ServiceSpec> Nowhere => static spec => spec.Task.Placement = new() { Constraints = { "node.id==none" } };
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public void Agree_if_it(string name)
+    {
+        Situation situation = Situations[name];
+        var c = new RolloutCluster();
+        c.Manager.FateOf = static task => task.Spec.Container.Image == "exit" ? Fate.CompletesAfter(1) : StackCluster.FateOf(task);
+        c.Stacks.Start(Shop.Of(Shop.Service("it", situation.Image).With(situation.Change ?? (static _ => { }))));
+        c.Manager.RunUntil(() => c.Stacks.Service("it") is not null, "the service exists");
+        Service requested = c.Stacks.Service("it")!;
+
+        Outcome waited = FollowFor(seconds: 120, c, requested, situation);
+
+        bool isWell = situation.Severity is null;
+        Assert.Equal(situation.State, Assert.Single(c.Stacks.Get().Services).State);
+        Assert.Equal(isWell, c.Stacks.Why.WhyService(new() { Service = requested.Id }, StackCluster.Call).Result.Service.Converged);
+        Assert.Equal(situation.Severity, c.Status.Problems.SingleOrDefault(problem => problem.SubjectId == requested.Id)?.Severity);
+        Assert.Equal(situation.Severity, c.Incidents.SingleOrDefault(i => i.SubjectId == requested.Id && i.EndedAt is null)?.Severity);
+        Assert.Equal(isWell ? Outcome.Converged : Outcome.Failed, waited);
+        Assert.Equal(isWell, c.Stacks.Deployment.State == Deployment.Types.State.Succeeded);
+        Assert.Equal(isWell, c.Stacks.Troubled().Count == 0);
+        Assert.Equal(isWell, c.Stacks.Why.Digest.Snapshot().RevisionsOf(requested).All[0].State == RevisionState.Healthy);
+    }
+
+    private static RestartPolicy Policy(Restart condition, ulong attempts = 0) => new() { Condition = condition, MaxAttempts = attempts };
+
+    private static void AsJob(ServiceSpec spec) =>
+        (spec.ReplicatedJob, spec.Task.Restart) = (new() { MaxConcurrent = 1, TotalCompletions = 1 }, Policy(Restart.None));
+
+    private static void GlobalWithoutRestart(ServiceSpec spec) => (spec.Global, spec.Task.Restart) = (new(), Policy(Restart.None));
+
+    private static void WithPortAndNoRestart(ServiceSpec spec)
+    {
+        spec.Task.Restart = Policy(Restart.None);
+        spec.Endpoint = new() { Ports = { new PortConfig { TargetPort = 80, PublishMode = PortConfig.Types.PublishMode.Host } } };
+    }
+
+    // As swarmctl does, from SwarmKit's API alone. It stops at the first outcome.
+    private static Outcome FollowFor(int seconds, RolloutCluster c, Service requested, Situation situation)
+    {
+        ServiceVerdict? verdict = null;
+        for (int second = 0; second < seconds; second++)
+        {
+            c.Run(1);
+            ReportErrors(c, requested.Id, situation.Error);
+            Service service = c.Manager.Service(requested.Id);
+            var check = new DirtyCheck(service);
+            Specs.Convergence.ServiceSnapshot snapshot = HealthInputs.Capture(
+                service,
+                c.Manager.Tasks(service.Id),
+                task => c.Stacks.Store.Read(view => view.Get<Node>(task.NodeId)),
+                (task, node) => !check.IsDirty(task, node));
+            if (verdict is null or { Outcome: Outcome.Open })
+            {
+                verdict = ServiceVerdict.Of(requested, snapshot, c.Manager.Now, verdict);
+            }
+        }
+        return verdict!.Outcome;
+    }
+
+    private static void ReportErrors(RolloutCluster c, string serviceId, Func<SwarmTask, string>? error)
+    {
+        foreach (SwarmTask task in c.Manager.Running(serviceId).Where(task => error is not null && task.Status.Err.Length == 0))
+        {
+            c.Manager.Write(tx => tx.Update(new SwarmTask(tx.Get<SwarmTask>(task.Id)!) { Status = { Err = error!(task) } }));
+        }
+    }
+
+    /// <param name="Severity">Of its problem; null if all is well.</param>
+    private sealed record Situation(State State, string Image, Action<ServiceSpec>? Change = null, ProblemSeverity? Severity = null)
+    {
+        /// <summary>What the node reports of each running task.</summary>
+        public Func<SwarmTask, string>? Error { get; init; }
+    }
+}

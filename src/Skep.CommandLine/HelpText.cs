@@ -34,7 +34,10 @@ public static class HelpText
         {
             text.Append($"\nExamples:\n  {string.Join("\n  ", examples)}\n");
         }
-        AddRows(text, "Available Commands", [.. command.VisibleSubcommands().Select(static c => (c.Name, c.Summary()))], width);
+        foreach (IGrouping<string, Command> group in command.CommandGroups())
+        {
+            AddRows(text, group.Key, [.. group.Select(static c => (c.Name, c.Summary()))], width);
+        }
         foreach (IGrouping<string, Option> group in command.FlagGroups())
         {
             AddRows(text, group.Key, [.. group.Select(o => Row(o, command))], width);

@@ -129,13 +129,15 @@ public sealed class ManagerParts : IAsyncDisposable
         var alerts = new AlertParts(
             store, _problems.FindAll, () => FindQuorumProblems(members), incidentFile, poster, time, logs.CreateLogger<AlertParts>());
         Alerts = alerts.Service;
+        var paths = new PathTester(new NodeRequests(connections, time).SendAsync);
+        var sampler = new PathSampler(store, paths.SampleAsync, new Random());
         Why = new WhyExplainer(store, waiting, fleet, time)
         {
             Outputs = new(hub, time),
             Health = NodeHealth,
             Routes = HttpRoutes,
             Images = Images,
-            Paths = new(new NodeRequests(connections, time).SendAsync),
+            Paths = paths,
             TroubledStacks = () => StoredDeployments.Troubled(store),
             ScalingNotes = autoscaler.NotesOf,
             Problems = _problems,
@@ -178,7 +180,7 @@ public sealed class ManagerParts : IAsyncDisposable
         _noteElection = () => history.NoteElection(identity.Current.NodeId, members.View.Voters.Count());
         Lists = new ListsService(store, Why.Digest, NodeHealth, history);
         Usage = new UsageService(store, () => usage.Kept);
-        AddProblemSources(store, time);
+        AddProblemSources(store, sampler, time);
         _always =
         [
             history,
@@ -223,6 +225,7 @@ public sealed class ManagerParts : IAsyncDisposable
                 time,
                 logs.CreateLogger<RouteOutageRecorder>()),
             new PeriodicLoop(Autoscaler.Interval, autoscaler.Begin, time, logs.CreateLogger<Autoscaler>()),
+            new PeriodicLoop(PathSampler.Interval, sampler.Begin, time, logs.CreateLogger<PathSampler>()),
             .. alerts.LeaderLoops,
             usage,
             connections,
@@ -382,12 +385,13 @@ public sealed class ManagerParts : IAsyncDisposable
         await Images.DisposeAsync();
     }
 
-    private void AddProblemSources(ClusterStore store, TimeProvider time) => _problems
+    private void AddProblemSources(ClusterStore store, PathSampler sampler, TimeProvider time) => _problems
         .Add(() => ManagerProblems.OfMembers(Managers.Describe()))
         .Add(() => NodeProblems.Find(store, Why.Digest, Managers.Describe()))
         .Add(() => MachineProblems.OfDisks(NodeHealth.AllFullDisks()))
         .Add(() => MachineProblems.OfNetworks(NodeHealth.NetworkFindings()))
         .Add(() => MachineProblems.OfSilentNodes(store.CaptureLists().List<Node>()))
+        .Add(sampler.FindProblems)
         .Add(() => ClonedNodes.FindProblems(store.CaptureLists(), time.GetUtcNow()))
         .Add(() => ServiceProblems.Find(Why.Digest))
         .Add(() => DeploymentProblems.Find(store, Why.Digest))

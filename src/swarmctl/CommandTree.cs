@@ -43,7 +43,7 @@ internal static class CommandTree
         ("alert", AlertCommands.Receivers),
         ("audit", AuditCommand.Make),
         ("cluster", ClusterCommands.All),
-        ("config", () => new ConfigCommands().All("Config management")),
+        ("config", () => new ConfigCommands().All("Manage configuration files for tasks")),
         ("console", ConsoleCommand.Make),
         ("coordination", CoordinationCommands.All),
         ("dataplane", DataPlaneCommands.All),
@@ -58,7 +58,7 @@ internal static class CommandTree
         ("port-forward", PortForwardCommand.Make),
         ("registry", RegistryCommands.All),
         ("route", RouteCommands.All),
-        ("secret", () => new SecretCommands().All("Secrets management")),
+        ("secret", () => new SecretCommands().All("Manage secrets for tasks")),
         ("service", ServiceCommands.All),
         ("share", ShareCommands.All),
         ("sketch", SketchCommands.All),
@@ -161,7 +161,7 @@ internal static class CommandTree
 
     private static Command VersionCommand()
     {
-        var version = new Command("version", "Print version number of swarm");
+        var version = new Command("version", "Print the version of swarmctl");
         version.SetAction(parsed => parsed.InvocationConfiguration.Output.WriteLine($"swarmctl skep {Version}"));
         return version;
     }

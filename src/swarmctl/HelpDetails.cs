@@ -6,7 +6,7 @@ using Swarmctl.Streams;
 
 namespace Swarmctl;
 
-/// <summary>Adds flag groups and examples to the command tree. Only help needs them, so running a command does not pay for them.</summary>
+/// <summary>Adds groups and examples to the command tree. Only help needs them, so running a command does not pay for them.</summary>
 internal static class HelpDetails
 {
     public static RootCommand AddTo(RootCommand root)
@@ -27,7 +27,11 @@ internal static class HelpDetails
         {
             Find(root, path).Examples(lines);
         }
-        return root;
+        return root
+            .CommandGroup("Applications", "stack", "service", "task", "volume", "network", "route", "secret", "config", "image", "registry")
+            .CommandGroup("Troubleshooting", "incident", "top", "exec", "port-forward", "console")
+            .CommandGroup("Cluster", "cluster", "node", "alert", "share", "user", "token", "audit")
+            .CommandGroup("Built-in Services", "streams", "pipeline", "coordination", "framework", "dataplane", "gui", "sketch");
     }
 
     private static Command Find(Command root, string path) =>

@@ -28,7 +28,8 @@ internal static class Suggestions
         ["swarmctl ls"] = "did you mean `swarmctl service ls`?",
         ["swarmctl logs"] = "did you mean `swarmctl service logs`?",
         ["swarmctl run"] = "did you mean `swarmctl service create`?",
-        ["swarmctl stack"] = "there are no stacks; `swarmctl service create` creates one service",
+        ["swarmctl topic"] = "did you mean `swarmctl streams`?",
+        ["swarmctl restart"] = "did you mean `swarmctl service restart`?",
         ["swarmctl container"] = "did you mean `swarmctl task`?",
     };
 

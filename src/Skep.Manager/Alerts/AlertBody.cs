@@ -63,16 +63,19 @@ internal static class AlertBody
     private static JsonArray Alertmanager(Alert alert, DateTimeOffset now)
     {
         DateTime end = alert.Incident.EndedAt?.ToDateTime() ?? (now + AlertmanagerLease).UtcDateTime;
-        JsonNode current = AlertmanagerAlert(alert, alert.Severity, end);
+
+        // An incident from an earlier release has begun without that label.
+        bool hasSeverity = alert.Incident.Severity != ProblemSeverity.NoSeverity;
+        JsonNode current = AlertmanagerAlert(alert, hasSeverity ? alert.Severity : null, end);
         if (!alert.Incident.HasChangedSeverity)
         {
             return new(current);
         }
         string other = alert.Incident.Severity == ProblemSeverity.Critical ? "warning" : "critical";
-        return new(current, AlertmanagerAlert(alert, other, now.UtcDateTime));
+        return new(current, AlertmanagerAlert(alert, other, now.UtcDateTime), AlertmanagerAlert(alert, null, now.UtcDateTime));
     }
 
-    private static JsonObject AlertmanagerAlert(Alert alert, string severity, DateTime end)
+    private static JsonObject AlertmanagerAlert(Alert alert, string? severity, DateTime end)
     {
         var body = new JsonObject
         {
@@ -88,9 +91,7 @@ internal static class AlertBody
             ["startsAt"] = alert.Incident.StartedAt.ToDateTime(),
             ["endsAt"] = end,
         };
-
-        // An incident from an earlier release keeps its labels.
-        if (alert.Incident.Severity != ProblemSeverity.NoSeverity)
+        if (severity is not null)
         {
             body["labels"]!["severity"] = severity;
         }

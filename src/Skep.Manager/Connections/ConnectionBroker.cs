@@ -61,7 +61,8 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         }
 
         // A viewer requests many connections; only the first is logged.
-        if (requested.Display is not { } display || ConnectionsOf(display.ViewerId) == 1)
+        bool isRepeated = requested.Display is { } display && ConnectionsOf(display.ViewerId) > 1;
+        if (!isRepeated && requested.Probe?.IsPeriodic != true)
         {
             (string what, string name, string where) = (What(requested), ObjectNames.Of(task), NameOf(node, task.NodeId));
             LogOpened(Logger, what, name, where);

@@ -46,12 +46,13 @@ internal sealed class IncidentTracker(DateTimeOffset startedAt, Func<string> new
         var found = problems.OrderByDescending(static p => (p.AlertAfter is not null, p.Severity)).DistinctBy(KeyOf).ToDictionary(KeyOf);
         _foundSince = found.Where(static f => f.Value.AlertAfter is not null)
             .ToDictionary(static f => f.Key, f => _foundSince.GetValueOrDefault(f.Key, now));
-        List<StoredIncident> changes = Update(open, found, now);
+        List<StoredIncident> changes = [];
         HashSet<(string, string)> known = [.. open.Select(KeyOf)];
         foreach (IGrouping<string, Problem> kind in found.Values.Where(p => !known.Contains(KeyOf(p))).ToLookup(static p => p.Kind))
         {
             changes.AddRange(OpenDue(kind, stored, found, now));
         }
+        changes.AddRange(Update(open, found, now));
         changes.AddRange(EndQuiet(open.FindAll(s => !found.ContainsKey(KeyOf(s))), now));
         return changes;
     }
@@ -89,7 +90,8 @@ internal sealed class IncidentTracker(DateTimeOffset startedAt, Func<string> new
         List<StoredIncident> opened = [.. due.Take(free).Select(problem => Open(problem, stored, now))];
         if (due.Count > free || kind.Any(IsOfBurst))
         {
-            Problem rest = found[(kind.Key, Overflow)] = new(kind.Key, Overflow, kind.Max(static p => p.Severity), null, static () =>
+            ProblemSeverity worst = kind.Max(static p => p.AlertAfter is null ? ProblemSeverity.NoSeverity : p.Severity);
+            Problem rest = found[(kind.Key, Overflow)] = new(kind.Key, Overflow, worst, TimeSpan.Zero, static () =>
                 new("(several)", $"More than {MaxPerBurst} incidents of this kind have begun", "See swarmctl cluster status", ""));
             opened.AddRange(burstEnd is null ? [Open(rest with { IsReported = kind.Any(static p => p.IsReported) }, stored, now)] : []);
         }

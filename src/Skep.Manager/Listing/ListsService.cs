@@ -31,7 +31,7 @@ public sealed class ListsService : Lists.ListsBase
         var scope = new LabelScope(request.AnyLabel);
         IEnumerable<TaskCounts> counts = _digest
             .Services(s => (request.ServiceId.Length == 0 || s.Id == request.ServiceId) && scope.Allows(s.Spec.Annotations))
-            .Select(static s => new TaskCounts(s.Count) { Crashes = s.Crashes, Schedule = s.Schedule });
+            .Select(static s => new TaskCounts(s.Count) { Crashes = s.Crashes, Schedule = s.Schedule, State = s.State });
         return Task.FromResult(new TaskCountsResponse { Services = { counts } });
     }
 

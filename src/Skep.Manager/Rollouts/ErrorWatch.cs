@@ -12,12 +12,14 @@ internal sealed class ErrorWatch
     /// <summary>Fewer requests in a minute say too little.</summary>
     public const int MinRequests = 20;
 
-    public static readonly TimeSpan MinDuration = TimeSpan.FromSeconds(30);
+    // Traffic is summed over a minute. A short burst stays above a low limit for all of it, and reaches a high one only if it lasts.
+    private static readonly TimeSpan SevereDuration = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RiseDuration = CanaryVerdict.TrafficMemory;
 
     private ulong _revision;
     private DateTimeOffset _revisionSince;
     private double? _lastSoundRatio, _baseline;
-    private DateTimeOffset? _since;
+    private DateTimeOffset? _since, _severeSince;
 
     /// <param name="isRecorded">Whether the fault is in the store, perhaps from an earlier leader.</param>
     /// <returns>The percentage of failed requests; null if there is no fault.</returns>
@@ -30,16 +32,19 @@ internal sealed class ErrorWatch
         bool isNewRevision = isRecorded || now - _revisionSince < RevisionHealth.Probation;
         bool hasRisen = isNewRevision && _baseline is { } baseline && traffic.HasErrorsAbove(baseline);
 
-        // A fault ends at lower limits than it begins, so that it does not flap.
+        // A fault ends at a lower limit than it begins, so that it does not flap.
         double scale = isRecorded ? 0.5 : 1;
         bool isSevere = traffic.ErrorRatio * 100 >= RouteOutages.SeverePercent * scale;
-        if (traffic.Requests < MinRequests * scale || !(isSevere || hasRisen))
+        bool isKnown = isRecorded || traffic.Requests >= MinRequests;
+        if (!isKnown || !(isSevere || hasRisen))
         {
-            _since = null;
+            (_since, _severeSince) = (null, null);
             _lastSoundRatio = traffic.Requests >= MinRequests ? traffic.ErrorRatio : _lastSoundRatio;
             return null;
         }
         _since ??= now;
-        return isRecorded || now - _since >= MinDuration ? (uint)Math.Round(traffic.ErrorRatio * 100) : null;
+        _severeSince = isSevere ? _severeSince ?? now : null;
+        bool lasts = now - _since >= RiseDuration || now - _severeSince >= SevereDuration;
+        return isRecorded || lasts ? (uint)Math.Round(traffic.ErrorRatio * 100) : null;
     }
 }

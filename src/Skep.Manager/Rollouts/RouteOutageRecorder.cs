@@ -23,6 +23,9 @@ internal sealed partial class RouteOutageRecorder(
     // A new leader cannot tell that an outage is over until the routers have reconnected.
     private static readonly TimeSpan ReportTime = TimeSpan.FromSeconds(30);
 
+    // After this time with a task, less than half of a minute's requests are from before it.
+    private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(45);
+
     private readonly long _started = time.GetTimestamp();
     private Dictionary<string, ErrorWatch> _watches = [];
 
@@ -74,19 +77,30 @@ internal sealed partial class RouteOutageRecorder(
         Dictionary<string, uint> errors = [];
         foreach ((string id, ErrorWatch watch) in _watches)
         {
-            ServiceTraffic traffic = trafficOf(id);
-            if (traffic.Requests == 0)
-            {
-                continue;
-            }
-            (ulong revision, bool isRecorded) =
-                store.Read(view => (RevisionOf(view, id), RouteOutages.Stored.Find(view, id) is { ErrorPercent: > 0 }));
-            if (watch.Observe(traffic, revision, isRecorded, time.GetUtcNow()) is { } percent)
+            if (ErrorPercentOf(id, watch) is { } percent)
             {
                 errors[id] = percent;
             }
         }
         return errors;
+    }
+
+    private uint? ErrorPercentOf(string id, ErrorWatch watch)
+    {
+        ServiceTraffic traffic = trafficOf(id);
+        StoredRouteOutage? recorded = store.Read(view => RouteOutages.Stored.Find(view, id)) is { ErrorPercent: > 0 } found ? found : null;
+        if (traffic.Requests == 0 && recorded is null)
+        {
+            return null;
+        }
+        Revision? current = store.Read(view => ServiceRevisions.Stored.Find(view, id))?.Revisions[0];
+        if (traffic.Requests > 0)
+        {
+            return watch.Observe(traffic, current?.Number ?? 0, recorded is not null, time.GetUtcNow());
+        }
+
+        // A revision that has failed does not recover by losing its clients.
+        return current is { State: Revision.Types.State.Failed } && current.Number == recorded!.Revision ? recorded.ErrorPercent : null;
     }
 
     private StoredRouteOutage? OutageOf(IStoreView view, string id, uint port, uint errorPercent)
@@ -102,9 +116,11 @@ internal sealed partial class RouteOutageRecorder(
             return new() { Port = port, Revision = isRolledOut ? RevisionOf(view, id) : 0 };
         }
 
-        // Without a running task, the errors are the router's, and the service's state has their cause.
+        // Without a running task, and for a while after that, the errors are the router's.
         List<SwarmTask> running = wanted.FindAll(static task => task.Observed() == TaskState.Running);
-        if (running.Count == 0)
+        StoredRouteOutage? stored = RouteOutages.Stored.Find(view, id);
+        TimeSpan minAge = stored is null ? RecoveryTime : TimeSpan.Zero;
+        if (!running.Exists(task => time.GetUtcNow() - task.ReportedAt() >= minAge))
         {
             return null;
         }
@@ -112,7 +128,7 @@ internal sealed partial class RouteOutageRecorder(
         // Until then, the traffic still has the errors of earlier tasks, and of the time without any.
         bool areOwnErrors = isRolledOut && running.TrueForAll(task => time.GetUtcNow() - task.ReportedAt() >= CanaryVerdict.TrafficMemory);
         ulong revision = RevisionOf(view, id);
-        bool isMarked = RouteOutages.Stored.Find(view, id)?.Revision == revision;
+        bool isMarked = stored?.Revision == revision;
         return new() { ErrorPercent = errorPercent, Revision = areOwnErrors || isMarked ? revision : 0 };
     }
 

@@ -1,3 +1,4 @@
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Problems;
 using Skep.Manager.Why;
 using Skep.Store;
@@ -33,10 +34,10 @@ internal static class DeploymentProblems
             return deployment is null;
         }
         WhySnapshot cluster = digest.Snapshot();
-        HashSet<string> failed =
-            [.. deployment.Steps.Where(static step => step.State == DeploymentStep.Types.State.Failed).Select(static s => s.ServiceId)];
-        List<ServiceDigest> services = digest.Services(service => failed.Contains(service.Id));
-        return services.Count == failed.Count
-            && services.TrueForAll(service => service.HasConverged && cluster.RevisionsOf(service.Service).RollbackCause is null);
+        return deployment.Steps.Where(static step => step.State == DeploymentStep.Types.State.Failed)
+            .All(step => cluster.Service(step.ServiceId) is { } service && cluster.RevisionsOf(service).All.Any(IsRepair));
+
+        bool IsRepair(Revision revision) => revision.State == Revision.Types.State.Healthy && revision.HealthyAt > deployment.EndedAt
+            && revision.Author != ChangeAuthor.AutomaticRollback.Name;
     }
 }

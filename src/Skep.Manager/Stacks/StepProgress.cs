@@ -94,7 +94,7 @@ internal sealed record StepProgress(string Text)
         {
             return Failed(loop);
         }
-        string count = $"{view.Slots.Count(static s => s.IsDone)} of {UserText.Count(view.Wanted, "task")} {view.Verb}{view.ServingNote}";
+        string count = $"{view.DoneCount} of {UserText.Count(view.Wanted, "task")} {view.Verb}{view.Others}";
         Reason? cause = isHealthy ? null : CauseOf(service, view, cluster);
         return new(cause is null ? count : $"{count}: {cause.Summary}")
         {

@@ -55,8 +55,8 @@ internal static class ServiceProblems
             RowState.Waiting => (severity, FailingDelay),
             _ when service.Service.Spec.IsJob() => (ProblemSeverity.NoSeverity, null),
             _ when HasLongDowntime(service, cluster) => (ProblemSeverity.Critical, TimeSpan.Zero),
-            _ when WantedTasks(service, cluster).Any(task => IsStartingFor(task, StartingDelay, cluster)) => (severity, TimeSpan.Zero),
-            _ => (ProblemSeverity.NoSeverity, service.State == RowState.Starting ? StartingDelay : null),
+            _ when cluster.TasksOf(service.Service.Id).Any(task => IsOverdue(task, cluster)) => (severity, TimeSpan.Zero),
+            _ => (ProblemSeverity.NoSeverity, null),
         };
     }
 
@@ -73,6 +73,10 @@ internal static class ServiceProblems
     // Since the last change of a task that has ended or is stopping. A successor may have waited long beside its running predecessor.
     private static TimeSpan DownFor(ServiceDigest service, WhySnapshot cluster) => cluster.Now - cluster.TasksOf(service.Service.Id)
         .Where(static task => !task.IsWanted()).Select(TaskFacts.UpdatedAt).DefaultIfEmpty().Max();
+
+    private static bool IsOverdue(SwarmTask task, WhySnapshot cluster) => task.IsWanted()
+        ? IsStartingFor(task, StartingDelay, cluster)
+        : !task.HasEnded() && !cluster.IsLost(task) && cluster.Now - task.UpdatedAt() > StartingDelay;
 
     private static bool IsStartingFor(SwarmTask task, TimeSpan time, WhySnapshot cluster) =>
         task.Observed() < TaskState.Running && cluster.Now - task.CreatedAt() > time;

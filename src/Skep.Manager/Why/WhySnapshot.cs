@@ -159,7 +159,11 @@ internal sealed class WhySnapshot(
     private Specs.Convergence.ServiceSnapshot Capture(Service service)
     {
         var check = new DirtyCheck(service);
-        return HealthInputs.Capture(service, TasksOf(service.Id), NodeOf, (task, node) => !check.IsDirty(task, node)) with
+
+        // A global service has no slot on a node that has stopped matching its constraints.
+        bool IsUpToDate(SwarmTask task, Node? node) =>
+            !check.IsDirty(task, node) && !(service.Spec.IsGlobal() && task.Status?.Message == ConstraintEnforcer.Message);
+        return HealthInputs.Capture(service, TasksOf(service.Id), NodeOf, IsUpToDate) with
         {
             IsUnstable = InstabilityOf(service) is not null,
             FailsRequests = RouteOutageOf(service) is not null,

@@ -48,7 +48,7 @@ public sealed class ProgressView
     /// <summary>How many slots have a running task, of any spec.</summary>
     public ulong Serving { get; }
 
-    /// <summary>Whether it is a job, or all its tasks have exited for good.</summary>
+    /// <summary>Whether it is a job, or all its tasks have exited and are not restarted.</summary>
     public bool RunsToCompletion => IsJob || (Slots.Count > 0 && Slots.All(static slot => slot.State == SlotState.Exited));
 
     /// <summary>What the slots that are done have done: running, completed, or updated while older tasks still serve.</summary>
@@ -64,11 +64,21 @@ public sealed class ProgressView
         }
     }
 
-    /// <summary>Such as ", 2 serving" during an update; otherwise empty.</summary>
-    public string ServingNote => HasOlderServing ? $", {Serving} serving" : "";
+    /// <summary>How many slots <see cref="Verb"/> is true of. A task that has exited does not run.</summary>
+    public int DoneCount => Slots.Count(slot => RunsToCompletion ? slot.IsDone : slot.State == SlotState.Done);
+
+    /// <summary>The other slots, such as ", 2 serving" during an update; usually empty.</summary>
+    public string Others
+    {
+        get
+        {
+            int exited = Slots.Count(static slot => slot.IsDone) - DoneCount;
+            return (HasOlderServing ? $", {Serving} serving" : "") + (exited > 0 ? $", {exited} completed" : "");
+        }
+    }
 
     /// <summary>How many slots are done, as text.</summary>
-    public string Count => $"{Slots.Count(static slot => slot.IsDone)}/{Wanted} {Verb}{ServingNote}";
+    public string Count => $"{DoneCount}/{Wanted} {Verb}{Others}";
 
     /// <summary>The state of the whole service in one line.</summary>
     public string Headline
@@ -144,13 +154,17 @@ public sealed class ProgressView
         bool hasEndedItself = IsFailure(last) || last.Status?.State == TaskState.Complete;
         bool hasNode = !IsGlobal
             || node is { Status.State: NodeStatus.Types.State.Ready, Spec.Availability: not NodeSpec.Types.Availability.Drain };
-        return hasEndedItself && hasNode && _snapshot.UpToDate.Contains(last.Id)
-            ? new(name, last, HasExitedForGood(last) ? SlotState.Exited : SlotState.GivenUp, IsOutdated: false, tasks)
+
+        // With restarts left, a global service has not given up on the node. It does not want a task there any more.
+        RestartPolicy? policy = last.Spec?.Restart;
+        bool restartsAlways = policy is null or { Condition: Condition.Any, MaxAttempts: 0 };
+        return hasEndedItself && hasNode && !(IsGlobal && !IsJob && restartsAlways) && _snapshot.UpToDate.Contains(last.Id)
+            ? new(name, last, HasFinished(last) ? SlotState.Exited : SlotState.GivenUp, IsOutdated: false, tasks)
             : null;
     }
 
     // Compose files often have a service that does its work, exits with 0 and is not restarted.
-    private bool HasExitedForGood(SwarmTask task) =>
+    private bool HasFinished(SwarmTask task) =>
         task.Status?.State == TaskState.Complete && ServiceDefaults.RestartConditionOf(task.Spec) != Condition.Any && !HasClients;
 
     private SlotState ConditionOf(SwarmTask task, List<SwarmTask> slot)
@@ -162,7 +176,7 @@ public sealed class ProgressView
         {
             _ when IsLost(task) => SlotState.Lost,
             TaskState.Complete when IsJob => SlotState.Done,
-            TaskState.Complete when HasExitedForGood(task) => SlotState.Exited,
+            TaskState.Complete when HasFinished(task) => SlotState.Exited,
             > TaskState.Running => SlotState.Restarting,
             TaskState.Running when !IsJob && TaskReplacement.IsAdvisedIn(error) => SlotState.Differs,
             TaskState.Starting or TaskState.Running when error.Length > 0 => SlotState.Impaired,

@@ -18,6 +18,7 @@ internal static class ClusterBackupCommand
     private const int HeadBytes = 80 * 1024;
 
     private static readonly Argument<string[]> Words = CommandFactory.Words("file");
+    private static readonly Option<string> Output = new("--output", "-o") { Description = "The backup file, in place of the argument" };
     private static readonly Option<bool> Now = new("--now") { Description = "Run the scheduled backup now" };
     private static readonly Option<bool> WithUnlockKey = new("--with-unlock-key")
     {
@@ -31,20 +32,25 @@ internal static class ClusterBackupCommand
 
     public static Command Make() => CommandFactory.Make(
         "backup", "Back up the cluster state to an encrypted file or repository", RunAsync,
-        Words, Force, Inspect, BackupFlags.PassphraseFile, WithUnlockKey,
+        Words, Output, Force, Inspect, BackupFlags.PassphraseFile, WithUnlockKey,
         BackupFlags.Repository, BackupFlags.Schedule, BackupFlags.TimeZone, BackupFlags.Keep, Now, OperationCalls.Detach);
 
     private static Task RunAsync(Session s, CancellationToken ct)
     {
         Option[] forRepository = [BackupFlags.Repository, BackupFlags.Schedule, Now];
-        if (s.Flags.GetValue(Words) is null or [] && forRepository.Any(s.Has))
+        bool hasArgument = s.Flags.GetValue(Words) is [_, ..];
+        if (hasArgument && s.Has(Output))
+        {
+            throw new UserException("expected one file: as the argument, or with --output");
+        }
+        if (!hasArgument && !s.Has(Output) && forRepository.Any(s.Has))
         {
             BackupFlags.Refuse(s, "to a repository", Force, Inspect, WithUnlockKey);
             BackupFlags.Refuse(s, "with --schedule; set the schedule first", s.Has(BackupFlags.Schedule) ? [Now] : []);
             return BackupCommand.ToRepositoryAsync(s, new() { Volume = VolumeBackups.Cluster }, ct);
         }
         BackupFlags.Refuse(s, "to a backup to a file", [.. forRepository, BackupFlags.TimeZone, BackupFlags.Keep, OperationCalls.Detach]);
-        string path = s.One(
+        string path = s.Flags.GetValue(Output) ?? s.One(
             Words, "file missing: specify the backup file, for example swarmctl cluster backup cluster.skep");
         if (s.Flags.GetValue(Inspect))
         {

@@ -41,7 +41,7 @@ internal static class ClusterCommands
         "--taskhistory", "Number of historic task entries to retain per slot or node");
 
     public static Command All() => CommandFactory.Group(
-        "cluster", "Cluster management",
+        "cluster", "Manage the cluster: its status, settings, backups and upgrades",
         ClusterBackupCommand.Make(),
         CommandFactory.Make("inspect", "Inspect a cluster", InspectAsync, Words),
         CommandFactory.Make("ls", "List clusters", ListAsync, Filter, Quiet),

@@ -12,6 +12,7 @@ namespace Swarmctl.Networks;
 internal static class NetworkCommands
 {
     private static readonly Argument<string[]> Words = CommandFactory.Words("network ID");
+    private static readonly Argument<string[]> NewName = CommandFactory.Words("name");
     private static readonly Option<bool> Quiet = CommonFlags.Quiet("Only display IDs");
     private static readonly FilterFlag Filter = new("driver", "id", "label", "name");
     private static readonly Option<string> Name = CommonFlags.Text("--name", "Network name");
@@ -34,11 +35,12 @@ internal static class NetworkCommands
     private static readonly Option<bool> Ipv6 = new("--ipv6") { Description = "Enable IPv6 networking" };
 
     public static Command All() => CommandFactory.Group(
-        "network", "Network management",
+        "network", "Manage the networks between tasks",
         CommandFactory.Make(
             "create",
             "Create a network",
             CreateAsync,
+            NewName,
             Attachable,
             Driver,
             Gateway,
@@ -57,13 +59,16 @@ internal static class NetworkCommands
 
     private static async Task CreateAsync(Session s, CancellationToken ct)
     {
-        if (!s.Has(Name))
+        string name = (s.Flags.GetValue(NewName) ?? [], s.Flags.GetValue(Name)) switch
         {
-            throw new UserException("--name is required");
-        }
+            ([], { } flag) => flag,
+            ([var argument], null) => argument,
+            ([], null) => throw new UserException("--name is required"),
+            _ => throw new UserException("expected one name: as the argument, or with --name"),
+        };
         var spec = new NetworkSpec
         {
-            Annotations = new() { Name = s.Flags.GetValue(Name), Labels = { s.Labels(Label) } },
+            Annotations = new() { Name = name, Labels = { s.Labels(Label) } },
             Attachable = s.Flags.GetValue(Attachable),
             Internal = s.Flags.GetValue(Internal),
             Ipv6Enabled = s.Flags.GetValue(Ipv6),

@@ -33,7 +33,7 @@ internal static class NodeCommands
     };
 
     public static Command All() => CommandFactory.Group(
-        "node", "Node management",
+        "node", "Manage the cluster's machines",
         CommandFactory.Make(
             "activate", "Activate a node", (s, ct) => ChangeAsync(s, n => n.Availability = NodeSpec.Types.Availability.Active, ct), Words),
         NodeAddCommand.Make(),

@@ -18,16 +18,17 @@ internal static class ServiceCommands
     private static readonly Option<bool> AllTasks = CommonFlags.AllTasks();
 
     public static Command All() => CommandFactory.Group(
-        "service", "Service management",
+        "service", "Manage services, which keep their tasks running",
         CommandFactory.Make("create", "Create a service", CreateAsync, [ImageAndCommand, .. ServiceOptions.ForCreate]),
         HistoryCommand.Make(),
         CommandFactory.Make("inspect", "Inspect a service", InspectAsync, Words, AllTasks),
         ServiceLogs.Command(),
-        CommandFactory.Make("ls", "List services", ListAsync, ServiceList.Filter, ServiceList.Quiet),
+        CommandFactory.Make("ls", "List services", ListAsync, ServiceList.Filter, ServiceList.Quiet, WideColumns.Flag),
         RolloutCommands.Promote(),
         CommandFactory.Make("ps", "List the tasks of services", ListTasksAsync, Words, TaskHistory.Filter, TaskHistory.Quiet),
         RebalanceCommand.Make(),
         RemoveCommand.Make("Remove a service", Words, "service ID missing", RemoveAsync),
+        RestartCommand.Make(),
         RolloutCommands.Revisions(),
         RolloutCommands.RollBack(),
         RunCommand.Make(),

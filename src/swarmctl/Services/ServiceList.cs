@@ -33,6 +33,13 @@ internal static class ServiceList
             return;
         }
         Dictionary<string, string> counts = await ServiceCount.ReadAsync(s, services, ct);
+        if (s.Flags.GetValue(WideColumns.Flag))
+        {
+            Func<Service, string[]> more = await WideColumns.ReadAsync(s, ct);
+            s.WriteList(
+                services, [.. header, .. WideColumns.Header], x => [.. cells(x, counts[x.Id]).Select(static c => c ?? ""), .. more(x)]);
+            return;
+        }
 
         // Scripts read SwarmKit's columns, so the ports are added only to a list that has bound ones.
         bool addsPorts = !header.Contains("Ports") && services.Exists(static x => SkepLabels.Of(x)[SkepLabels.Ports] is not null);

@@ -27,7 +27,8 @@ internal static class TopicCommands
     public static Command Create() =>
         StreamsRun.Command("create", "Create a topic", CreateAsync, Topics, Partitions, Replicas, Settings);
 
-    public static Command Delete() => StreamsRun.Command("delete", "Delete topics with all their records", DeleteAsync, Topics);
+    public static Command Delete() =>
+        StreamsRun.Command("delete", "Delete topics with all their records", DeleteAsync, Topics).Alias("remove", "rm");
 
     public static Command Config() =>
         StreamsRun.Command("config", "Show or change a topic's configuration", ConfigAsync, TopicAndSettings, Defaults);

@@ -18,7 +18,7 @@ internal static class TaskCommands
     private static readonly FilterFlag Filter = new("desired-state", "id", "label", "name", "node", "service");
 
     public static Command All(Command logs) => CommandFactory.Group(
-        "task", "Task management",
+        "task", "Inspect tasks, and read their logs",
         CopyCommand.Make(),
         CommandFactory.Make("inspect", "Inspect a task", InspectAsync, Words),
         logs,

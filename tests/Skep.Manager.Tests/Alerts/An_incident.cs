@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Health;
 using Skep.Manager.Incidents;
@@ -183,6 +182,17 @@ public sealed class An_incident
     }
 
     [Fact]
+    public void That_is_shared_becomes_critical_with_one_of_its_subjects()
+    {
+        Problem[] many = [.. Enumerable.Range(0, 30).Select(static i => Found("service", $"dev{i}"))];
+        Observe(60, many);
+
+        Observe(60, [.. many, Found("service", "db", ProblemSeverity.Critical)]);
+
+        Assert.Equal("(several)", Assert.Single(_stored.Values, static s => s.Incident.Escalations == 1).Incident.Subject);
+    }
+
+    [Fact]
     public void Is_not_hidden_by_an_earlier_burst_or_a_lesser_problem()
     {
         static IEnumerable<Problem> Streams(uint offline) => StreamsProblems.Find(
@@ -212,7 +222,7 @@ public sealed class An_incident
     {
         Problem[] found =
         [
-            .. VolumeProblems.OfBackups([new() { Volume = "data", OverdueAt = _now.ToTimestamp(), Error = "password s3cret is wrong" }], _now),
+            .. VolumeProblems.OfBackups([new() { Volume = "data", Error = "password s3cret is wrong" }], _now),
             RouteProblems.OfCertificate(new() { Host = "shop.test", Problem = "s3cret" }, "s3cret"),
         ];
         Observe(400, found);

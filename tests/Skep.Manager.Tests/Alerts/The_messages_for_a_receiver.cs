@@ -54,7 +54,7 @@ public sealed class The_messages_for_a_receiver
         Assert.NotEqual(first.Id, worse.Id);
         Assert.Equal("critical", (string?)JsonNode.Parse(AlertBody.Of(worse, Kind.Webhook, Start))!["severity"]);
         Assert.Equal(
-            [("critical", true), ("warning", false)],
+            [("critical", true), ("warning", false), (null, false)],
             alerts.Select(static alert => ((string?)alert!["labels"]!["severity"], (DateTime)alert["endsAt"]! > Start.UtcDateTime)));
     }
 

@@ -26,7 +26,7 @@ public sealed class A_service_that_responds_with_errors
         string[] tasks = _c.TaskIds;
 
         _c.Traffic = new(Requests: 1000, Errors: errors);
-        _c.Run(100);
+        _c.Run(120);
 
         string headline = $"{errors / 10}% of requests get a 5xx response";
         Assert.Equal((State.Failed, headline), (_c.Revisions[0].State, _c.Revisions[0].Message));
@@ -34,7 +34,12 @@ public sealed class A_service_that_responds_with_errors
         Assert.False(_c.Stacks.Routes.Explain(new() { Host = "a.test" }, StackCluster.Call).Result.Healthy);
         Assert.Equal(tasks, _c.TaskIds);
 
+        _c.Traffic = new();
+        _c.Run(60);
+        Assert.Equal(State.Failed, _c.Revisions[0].State);
+
         // The errors of the last minute are still in the traffic after the rollback.
+        _c.Traffic = new(Requests: 1000, Errors: errors);
         _c.Restore(0);
         _c.Run(20);
         Assert.Equal(("v1 v1 v1", State.Healthy), (_c.Images, _c.Revisions[0].State));
@@ -46,6 +51,7 @@ public sealed class A_service_that_responds_with_errors
     [Theory]
     [InlineData(10, 10, 300)]
     [InlineData(1000, 1000, 20)]
+    [InlineData(1000, 200, 70)]
     [InlineData(1000, 20, 300)]
     public void Is_not_judged_by_few_requests_a_short_burst_or_a_small_rise(int requests, int errors, int seconds)
     {

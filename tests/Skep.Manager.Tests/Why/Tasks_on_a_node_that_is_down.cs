@@ -19,7 +19,9 @@ public sealed class Tasks_on_a_node_that_is_down : WatchedCluster
         Become(NodeHealth.Down);
 
         Assert.Equal("Waiting 0/1, 1 lost", Standing());
-        Assert.Equal(new() { ServiceId = "web", DesiredTasks = 1, LostTasks = 1 }, (await Rows.Counts(new(), null!)).Services.Single());
+        Assert.Equal(
+            new() { ServiceId = "web", DesiredTasks = 1, LostTasks = 1, State = ServiceRow.Types.State.Waiting },
+            (await Rows.Counts(new(), null!)).Services.Single());
         ClusterStatusResponse status = await Explainer.ClusterStatus(new(), null!);
         Assert.Equal((0UL, 1UL), (status.TasksRunning, status.TasksLost));
         TaskRow lost = Assert.Single((await Rows.Tasks(new() { ServiceId = "web", Search = "lost" }, null!)).Rows);

@@ -30,10 +30,13 @@ public sealed partial class HelpTests
             (Command)root, (at, name) => Assert.Single(at.Subcommands, c => c.Name == name));
         string[] lines = Sections().Single(s => s.StartsWith(path + "\n", StringComparison.Ordinal)).Split('\n')[1..];
 
-        Assert.True(command == root || lines[0] == command.Description, command.Description);
+        // The first page of the help describes all commands in one voice, so those descriptions are not SwarmKit's.
+        bool isOnFirstPage = command == root || root.Subcommands.Contains(command);
+        Assert.True(isOnFirstPage || lines[0] == command.Description, command.Description);
         foreach (Match listed in lines.Select(l => Subcommand().Match(l)).Where(m => m.Success))
         {
-            Assert.Equal(listed.Groups[2].Value, Assert.Single(command.Subcommands, c => c.Name == listed.Groups[1].Value).Description);
+            Command subcommand = Assert.Single(command.Subcommands, c => c.Name == listed.Groups[1].Value);
+            Assert.True(command == root || listed.Groups[2].Value == subcommand.Description, subcommand.Description);
         }
         foreach (Match usage in lines.Select(l => Positional().Match(l)).Where(m => m.Success))
         {

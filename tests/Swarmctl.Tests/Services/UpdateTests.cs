@@ -27,6 +27,17 @@ public sealed class UpdateTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restart_changes_nothing_but_the_counter_that_replaces_the_tasks()
+    {
+        ServiceSpec expected = _service.Spec.Clone();
+        expected.Task.ForceUpdate++;
+
+        (await _manager.RunAsync("service", "restart", _service.Id)).Succeeds();
+
+        Assert.Equal(expected, Assert.IsType<UpdateServiceRequest>(Assert.Single(_manager.Control.Changes)).Spec);
+    }
+
+    [Fact]
     public async Task A_value_equal_to_the_current_one_is_no_change() => (await RunAsync("--replicas 3")).Fails("no changes detected");
 
     [Fact]

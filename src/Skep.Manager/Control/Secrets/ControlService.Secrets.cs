@@ -6,6 +6,7 @@ using Skep.Api;
 using Skep.Manager.Orchestration.Updates;
 using Skep.Specs;
 using Skep.Specs.Validation;
+using Skep.Store;
 using Version = Docker.Swarmkit.V1.Version;
 
 namespace Skep.Manager.Control;
@@ -112,6 +113,19 @@ public sealed partial class ControlService
         return file!;
     }
 
+    // The specs with which tasks may start. Beside canaries, and during a paused update, slots restart with their earlier one.
+    private static IEnumerable<TaskSpec?> TaskSpecsOf(IStoreView view, Service service)
+    {
+        if (service.UpdateStatus?.State != UpdateStatus.Types.UpdateState.Paused)
+        {
+            return [service.Spec?.Task];
+        }
+        return Canaries.HoldsBack(Canaries.Stored.Find(view, service.Id), service)
+            ? [service.Spec.Task, service.PreviousSpec.Task]
+            : view.TasksByService(service.Id).Where(static task => task.DesiredState <= TaskState.Running)
+                .Select(static task => task.Spec).Prepend(service.Spec.Task);
+    }
+
     private async Task RemoveFileAsync<T>(string id, ResourceType type, ServerCallContext context)
         where T : class, IStoreObject, new()
     {
@@ -121,9 +135,8 @@ public sealed partial class ControlService
                 T file = tx.Get<T>(FileId<T>(id)) ?? throw Refusal.NotFound($"could not find {KindOf<T>()} {id}");
                 string? secret = (file as Secret)?.Spec?.Annotations?.Name;
                 List<string> users = [.. tx.List<Service>()
-                    .Where(s => SpecReferences.IdsOf(s.Spec?.Task, type).Contains(id) || SpecReferences.HasCertificate(s.Spec, secret)
-                        || (SpecReferences.IdsOf(s.PreviousSpec?.Task, type).Contains(id)
-                            && Canaries.HoldsBack(Canaries.Stored.Find(tx, s.Id), s)))
+                    .Where(s => TaskSpecsOf(tx, s).Any(spec => SpecReferences.IdsOf(spec, type).Contains(id))
+                        || SpecReferences.HasCertificate(s.Spec, secret))
                     .Select(static s => s.Spec.Annotations.Name).Order(StringComparer.Ordinal)];
                 if (users.Count > 0)
                 {

@@ -41,11 +41,15 @@ internal static class Handover
         }
 
         Succession succession = SuccessionOf(next, old);
-        if (old.HasEnded || MustLeave(plan, old))
+        bool hasFailedSuccessor = plan.HasFailedSpec && plan.IsDirty(old) && !plan.IsDirty(next) && next.Observed != TaskState.Running;
+        if (hasFailedSuccessor && (old.HasEnded || IsOnLostNode(plan, old)))
         {
-            // The slot is restarted with its earlier spec, instead of being left to one that has failed.
-            bool hasFailedSuccessor = plan.HasFailedSpec && plan.IsDirty(old) && !plan.IsDirty(next) && next.Observed != TaskState.Running;
-            plan.Move(hasFailedSuccessor ? next : old, TaskState.Shutdown);
+            // The slot is restarted or moved with its earlier spec, instead of being left to one that has failed.
+            plan.Move(next, TaskState.Shutdown);
+        }
+        else if (old.HasEnded || MustLeave(plan, old))
+        {
+            plan.Move(old, TaskState.Shutdown);
         }
         else if (IsObsolete(plan, old, next, succession))
         {

@@ -95,7 +95,7 @@ internal sealed class OperationRunner(OperationAttempt attempt, TimeProvider tim
                 _ => throw new IOException("the leader's version does not support it; upgrade all managers"),
             });
         }
-        catch (NodeLostException e) when (MayRepeat(attempt.Stored))
+        catch (NodeLostException e) when (!attempt.Stored.IsCommitted && MayRepeat(attempt.Stored))
         {
             VolumeOperationLog.Interrupted(logger, attempt.Operation.Description, e.Message);
         }

@@ -52,6 +52,13 @@ internal sealed class PathTester(
         return explanation;
     }
 
+    /// <inheritdoc cref="PathSampler"/>
+    public async Task<ConnectProbe.Types.Outcome?> SampleAsync(PlacedTask from, PlacedTask to, CancellationToken ct)
+    {
+        var request = new NetworkProbeRequest { Addresses = { to.Address }, Port = PathSampler.ClosedPort, IsPeriodic = true };
+        return (await ProbeAsync(from, request, ct)).Result?.Connections.FirstOrDefault()?.Outcome;
+    }
+
     private async IAsyncEnumerable<NetworkStep> StepsAsync(
         PathFacts facts, WhyNetworkRequest request, [EnumeratorCancellation] CancellationToken ct)
     {

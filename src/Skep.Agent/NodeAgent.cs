@@ -13,6 +13,7 @@ using Skep.Agent.Metering;
 using Skep.Agent.Session;
 using Skep.Agent.Tasks;
 using Skep.Agent.Volumes;
+using Skep.Api;
 using Skep.Identity.Files;
 using Skep.Identity.Joining;
 using Skep.Networking;
@@ -191,9 +192,9 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
                         [
                             new LogSubscriptions(new(channel), manager.Address, worker, logger).RunAsync(token),
                             UntilDescriptionChangesAsync(token),
-                            usage.RunAsync(new(channel), options.Random.NextDouble(), token),
-                            connections.RunAsync(channel, () => options.OpenChannel(manager), token),
-                            _health.RunAsync(new(channel), token),
+                            usage.RunAsync(new(channel), options.Random, token),
+                            connections.RunAsync(channel, () => options.OpenChannel(manager), options.Random, token),
+                            _health.RunAsync(new(channel), options.Random, logger, token),
                             worker.Volumes!.RunAsync(channel.CreateCallInvoker(), token),
                             Endpoints.Session.RunAsync(new(channel), token),
                             Sessions.RunAsync(channel.CreateCallInvoker(), token),

@@ -14,6 +14,16 @@ public sealed record Principal(string Name, string Address = "", bool IsUser = f
     /// <summary>A client of any manager's control socket.</summary>
     public static readonly Principal ControlSocket = new("(control socket)");
 
+    /// <summary>The account on its manager of a client of the control socket; empty if it is not known.</summary>
+    public string SystemUser { get; init; } = "";
+
+    /// <summary>Who revisions and deployments name as their author.</summary>
+    public string Author => SystemUser.Length > 0 ? $"{SystemUser} {Name}" : Name;
+
+    /// <summary>A client of the control socket with its account.</summary>
+    public static Principal OfSystemUser(string user) =>
+        user.Length > 0 ? ControlSocket with { SystemUser = user, Address = $"system user {user}" } : ControlSocket;
+
     /// <summary>The name under which a user's session or token appears in the audit log and in revisions.</summary>
     public static string NameOf(V1.LoginSession session) =>
         session.TokenName.Length > 0 ? $"{session.Name} (token {session.TokenName})" : session.Name;

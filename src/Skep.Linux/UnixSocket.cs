@@ -27,6 +27,18 @@ public static partial class UnixSocket
         }
     }
 
+    /// <summary>The process and the user that the other end had when it connected; null if the kernel does not tell.</summary>
+    /// <remarks>The process is 0 if it is in a PID namespace that this one cannot see.</remarks>
+    public static (int ProcessId, uint UserId)? PeerOf(Socket socket)
+    {
+        const int SocketLevel = 1, PeerCredentials = 17;
+        Span<int> credentials = stackalloc int[3];
+        Span<byte> bytes = MemoryMarshal.AsBytes(credentials);
+        return socket.GetRawSocketOption(SocketLevel, PeerCredentials, bytes) == bytes.Length
+            ? (credentials[0], (uint)credentials[1])
+            : null;
+    }
+
     /// <summary>Creates two sockets that are connected to each other.</summary>
     /// <exception cref="IOException">The process has too many open files.</exception>
     public static (Socket, Socket) Pair()

@@ -1,17 +1,14 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using State = Docker.Swarmkit.V1.UpdateStatus.Types.UpdateState;
 
 namespace Skep.Specs;
 
-/// <summary>Reads the status of an update. Docker's clients know no state for canaries, so theirs is PAUSED with a message.</summary>
+/// <summary>Reads the status of an update.</summary>
 public static class UpdateStates
 {
-    /// <summary>The start of that message.</summary>
-    public const string CanaryPrefix = "update paused for canaries: ";
-
     /// <summary>Whether the update waits for the promotion of its canaries.</summary>
-    public static bool AwaitsPromotion(this Service service) =>
-        service.UpdateStatus is { State: State.Paused } status && status.Message.StartsWith(CanaryPrefix, StringComparison.Ordinal);
+    public static bool AwaitsPromotion(this Service service) => UpdateMessages.AwaitsPromotion(service.UpdateStatus);
 
     /// <summary>Whether a failure has paused the update or the rollback.</summary>
     public static bool IsPausedByFailure(this Service service) =>

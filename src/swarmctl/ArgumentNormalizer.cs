@@ -13,7 +13,7 @@ internal static class ArgumentNormalizer
     {
         for (int i = 0; i < args.Length; i++)
         {
-            if (args[i] is "-s" or "--socket" or "--format")
+            if (args[i] is "-s" or "--socket" or "--context" or "--format")
             {
                 i++;
             }

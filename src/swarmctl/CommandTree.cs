@@ -6,8 +6,10 @@ using Skep.Specs.Flags;
 using Swarmctl.Alerts;
 using Swarmctl.Clusters;
 using Swarmctl.Connection;
+using Swarmctl.Contexts;
 using Swarmctl.Coordination;
 using Swarmctl.DataPlane;
+using Swarmctl.Events;
 using Swarmctl.Gui;
 using Swarmctl.Images;
 using Swarmctl.Networks;
@@ -45,8 +47,10 @@ internal static class CommandTree
         ("cluster", ClusterCommands.All),
         ("config", () => new ConfigCommands().All("Manage configuration files for tasks")),
         ("console", ConsoleCommand.Make),
+        ("context", ContextCommands.All),
         ("coordination", CoordinationCommands.All),
         ("dataplane", DataPlaneCommands.All),
+        ("events", EventsCommand.Make),
         ("exec", ExecCommand.Make),
         ("framework", FrameworkCommands.All),
         ("gui", GuiCommands.All),
@@ -87,6 +91,7 @@ internal static class CommandTree
         where T : Command
     {
         root.Options.Add(GlobalFlags.Socket);
+        root.Options.Add(GlobalFlags.Context);
         root.Options.Add(GlobalFlags.NoResolve);
         root.Options.Add(GlobalFlags.Format);
         foreach ((string name, Func<Command> make) in Groups)

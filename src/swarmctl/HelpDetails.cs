@@ -29,8 +29,8 @@ internal static class HelpDetails
         }
         return root
             .CommandGroup("Applications", "stack", "service", "task", "volume", "network", "route", "secret", "config", "image", "registry")
-            .CommandGroup("Troubleshooting", "incident", "top", "exec", "port-forward", "console")
-            .CommandGroup("Cluster", "cluster", "node", "alert", "share", "user", "token", "audit")
+            .CommandGroup("Troubleshooting", "incident", "events", "top", "exec", "port-forward", "console")
+            .CommandGroup("Cluster", "cluster", "node", "alert", "share", "user", "token", "audit", "context")
             .CommandGroup("Built-in Services", "streams", "pipeline", "coordination", "framework", "dataplane", "gui", "sketch");
     }
 

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Specs.Labels;
 using Skep.TestObjects;
 using static Docker.Swarmkit.V1.PortConfig.Types;

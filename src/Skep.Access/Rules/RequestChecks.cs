@@ -16,7 +16,7 @@ internal static class RequestChecks
     {
         if (given?.Index != stored.Meta.Version.Index)
         {
-            throw Refusal.Of(StatusCode.Aborted, "update out of sequence: read the object again, and send its current version");
+            throw Refusal.Of(StatusCode.Aborted, $"{CallErrors.OutOfSequence}: read the object again, and send its current version");
         }
     }
 

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
+using Skep.Agent.Channels;
 using Skep.Agent.Executors;
 using Skep.Agent.Tasks;
 using Skep.Networking;
@@ -18,7 +19,8 @@ internal sealed class ConnectionListener(
 {
     private const int MaxConnections = 250;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    // Requests fail while the node does not listen, so it is back soon after an election.
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
     private readonly SemaphoreSlim _free = new(MaxConnections);
     private readonly CancellationTokenSource _stopping = new();
@@ -31,30 +33,20 @@ internal sealed class ConnectionListener(
     /// <param name="channel">The session's channel. Requests are read immediately, so they do not block it.</param>
     /// <param name="open">Opens a channel for one connection.</param>
     /// <param name="ct">Ends with the session.</param>
-    public async Task RunAsync(GrpcChannel channel, Func<GrpcChannel> open, CancellationToken ct)
+    public Task RunAsync(GrpcChannel channel, Func<GrpcChannel> open, Random random, CancellationToken ct)
     {
-        while (true)
+        var listening = new ReconnectingCall("connections to tasks", time, random, logger) { MaxBackoff = MaxPause };
+        return listening.RunAsync(ListenAsync, ct);
+
+        async Task ListenAsync(Action served)
         {
             using AsyncServerStreamingCall<ConnectionRequest> call = new TaskConnections.TaskConnectionsClient(channel).Listen(
                 new ListenRequest(), cancellationToken: ct);
-            try
+            while (await call.ResponseStream.MoveNext(ct))
             {
-                while (await call.ResponseStream.MoveNext(ct))
-                {
-                    _ = ServeAsync(open, call.ResponseStream.Current);
-                }
+                served();
+                _ = ServeAsync(open, call.ResponseStream.Current);
             }
-            catch (RpcException e) when (e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
-            {
-                // A Docker Engine, or a manager of an earlier version.
-                await Task.Delay(Timeout.Infinite, ct);
-            }
-            catch (RpcException) when (!ct.IsCancellationRequested)
-            {
-                // The session reports problems with the manager.
-            }
-
-            await Task.Delay(Pause, time, ct);
         }
     }
 

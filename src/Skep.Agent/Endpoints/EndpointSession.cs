@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Skep.Agent.Channels;
 using Skep.Linux;
 using Skep.V1;
 using EndpointsClient = Skep.V1.Endpoints.EndpointsClient;
@@ -26,19 +27,15 @@ internal sealed class EndpointSession(
     private const int StalledAfterFailures = 6;
 
     private static readonly TimeSpan NeedCheckPeriod = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan DockerDelay = TimeSpan.FromHours(1);
-    private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(30);
 
     // Managers keep withdrawals in memory only, so a new leader must be told again.
     private readonly ConcurrentDictionary<string, byte> _withdrawn = new(StringComparer.Ordinal);
     private volatile Connection? _connection;
-    private volatile TableSupport _support;
+    private volatile ManagerSupport _support;
     private volatile bool _hasTable;
 
     /// <summary>What the last manager's response showed.</summary>
-    public TableSupport Support => _support;
+    public ManagerSupport Support => _support;
 
     /// <summary>Whether a manager has sent the table since the agent started.</summary>
     public bool HasTable => _hasTable;
@@ -72,65 +69,47 @@ internal sealed class EndpointSession(
     /// <summary>Stops repeating the withdrawal of a task that has ended.</summary>
     public void Forget(string taskId) => _withdrawn.TryRemove(taskId, out _);
 
-    private static bool IsUnsupported(RpcException e) => e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied;
-
-    private static string Reason(Exception e) => e is RpcException rpc ? $"{rpc.StatusCode}: {rpc.Status.Detail}" : e.Message;
-
-    private async Task KeepWatchingAsync(Connection connection)
+    private Task KeepWatchingAsync(Connection connection)
     {
-        CancellationToken ct = connection.Ended;
-        string reported = "";
-        for (int failures = 1; ; failures++)
+        string logged = "";
+        var call = new ReconnectingCall("the endpoint table", time, random, logger) { OnFailure = Report };
+        return call.RunAsync(applied => WatchAsync(connection, applied), connection.Ended);
+
+        TimeSpan? Report(CallFailure failure)
         {
-            long began = time.GetTimestamp();
-            bool hasApplied = false;
-            string reason = "the manager ended the call";
-            try
+            if (failure.Support != ManagerSupport.Assumed)
             {
-                await WatchAsync(connection, () => hasApplied = true);
-            }
-            catch (RpcException e) when (IsUnsupported(e))
-            {
-                if (_support == TableSupport.Assumed)
-                {
-                    EndpointLog.NotServed(logger);
-                }
-
-                // Only gRPC for Go words it like this.
-                _support = e.Status.Detail.StartsWith("unknown service ", StringComparison.Ordinal)
-                    ? TableSupport.DockerManagers
-                    : TableSupport.EarlierManagers;
-                stalled("a manager does not serve it; upgrade all managers");
-                await Task.Delay(_support == TableSupport.DockerManagers ? DockerDelay : MaxDelay, time, ct);
-                continue;
-            }
-            catch (Exception e)
-            {
-                reason = Reason(e);
-
-                // The session outlasts elections, and each of them ends a watch that worked.
-                failures = hasApplied && e is RpcException ? 1 : failures;
-            }
-
-            ct.ThrowIfCancellationRequested();
-            if (time.GetElapsedTime(began) >= StableAfter)
-            {
-                (failures, reported) = (1, "");
+                NoteUnsupported(failure.Support);
+                return null;
             }
 
             // A single failure usually means that the session is ending, which has its own message.
-            if (failures > 1 && reason != reported)
+            if (failure.Count == 1)
             {
-                EndpointLog.WatchFailed(logger, reported = reason);
+                logged = "";
+            }
+            else if (failure.Reason != logged)
+            {
+                logged = failure.Reason;
+                EndpointLog.WatchFailed(logger, logged);
             }
 
-            if (failures >= StalledAfterFailures)
+            if (failure.Count >= StalledAfterFailures)
             {
-                stalled(reason);
+                stalled(failure.Reason);
             }
-
-            await Task.Delay(Backoff.After(failures, FirstDelay, MaxDelay) * ((1 + random.NextDouble()) / 2), time, ct);
+            return null;
         }
+    }
+
+    private void NoteUnsupported(ManagerSupport support)
+    {
+        if (_support == ManagerSupport.Assumed)
+        {
+            EndpointLog.NotServed(logger);
+        }
+        _support = support;
+        stalled("a manager does not serve it; upgrade all managers");
     }
 
     private async Task WatchAsync(Connection connection, Action applied)
@@ -147,7 +126,7 @@ internal sealed class EndpointSession(
         await AcknowledgeAsync(call, 0, ct);
         while (await call.ResponseStream.MoveNext(ct))
         {
-            _support = TableSupport.Assumed;
+            _support = ManagerSupport.Assumed;
             await apply(call.ResponseStream.Current, ct);
             if (!call.ResponseStream.Current.More)
             {
@@ -184,29 +163,17 @@ internal sealed class EndpointSession(
                 EndpointLog.WithdrawUnconfirmed(logger, taskId, response.PendingNodes);
             }
         }
-        catch (RpcException e) when (IsUnsupported(e) || e.StatusCode == StatusCode.NotFound)
+        catch (RpcException e) when (e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied or StatusCode.NotFound)
         {
             // The managers have no table, or no longer know the task.
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException or ObjectDisposedException)
         {
+            string reason = new CallFailure(e, Count: 1).Reason;
             EndpointLog.WithdrawFailed(
-                logger, taskId, timer.IsCancellationRequested ? $"no response within {WithdrawTimeout.TotalSeconds} s" : Reason(e));
+                logger, taskId, timer.IsCancellationRequested ? $"no response within {WithdrawTimeout.TotalSeconds} s" : reason);
         }
     }
 
     private sealed record Connection(EndpointsClient Client, CancellationToken Ended);
-}
-
-/// <summary>Whether the managers serve an endpoint table.</summary>
-internal enum TableSupport
-{
-    /// <summary>They do, or have not been asked yet.</summary>
-    Assumed,
-
-    /// <summary>The leader or the session's manager runs an earlier release.</summary>
-    EarlierManagers,
-
-    /// <summary>They are Docker Engines.</summary>
-    DockerManagers,
 }

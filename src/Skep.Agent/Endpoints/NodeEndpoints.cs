@@ -73,7 +73,7 @@ internal sealed class NodeEndpoints : IAsyncDisposable
             return true;
         }
 
-        if (Session.HasTable || Session.Support != TableSupport.Assumed || !await Drains.HasRoutersAsync(taskId, Stopping))
+        if (Session.HasTable || Session.Support != ManagerSupport.Assumed || !await Drains.HasRoutersAsync(taskId, Stopping))
         {
             return false;
         }

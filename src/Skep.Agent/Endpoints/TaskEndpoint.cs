@@ -1,5 +1,6 @@
 using System.Net;
 using Docker.Swarmkit.V1;
+using Skep.Agent.Channels;
 using Skep.Agent.Executors;
 using Skep.Networking;
 using Skep.Networking.Model;
@@ -39,10 +40,10 @@ internal sealed class TaskEndpoint(SwarmTask task, NodeEndpoints node) : ITaskNe
     {
         (null, _) => throw new TaskRejectedException(
             $"network {network.Name}: this node has no data path for overlay networks: {node.WhyNoDataPath}"),
-        (_, TableSupport.DockerManagers) => throw new TaskRejectedException(
+        (_, ManagerSupport.DockerManagers) => throw new TaskRejectedException(
             $"network {network.Name}: Skep nodes provide overlay networks only under Skep managers, and this cluster's managers are "
             + "Docker Engines; use the network host or bridge, or constrain the service to Docker Engines"),
-        (_, TableSupport.EarlierManagers) => throw new TaskTemporaryException(
+        (_, ManagerSupport.EarlierManagers) => throw new TaskTemporaryException(
             $"network {network.Name}: a manager runs an earlier release without overlay networks; upgrade all managers"),
         ({ } path, _) => network.MtuOn(path),
     };

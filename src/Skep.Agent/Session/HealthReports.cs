@@ -1,4 +1,5 @@
-using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Skep.Agent.Channels;
 using Skep.Networking.Model;
 using Skep.V1;
 
@@ -11,8 +12,6 @@ namespace Skep.Agent.Session;
 internal sealed class HealthReports(TimeProvider time)
 {
     private const int MaxNetworkFindings = 16;
-
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private NodeHealthReport? _checks;
@@ -62,31 +61,23 @@ internal sealed class HealthReports(TimeProvider time)
     }
 
     /// <summary>Runs for as long as a session does.</summary>
-    public async Task RunAsync(NodeHealth.NodeHealthClient client, CancellationToken ct)
+    public Task RunAsync(NodeHealth.NodeHealthClient client, Random random, ILogger logger, CancellationToken ct)
     {
-        while (true)
+        return new ReconnectingCall("health reports", time, random, logger).RunAsync(ReportChangesAsync, ct);
+
+        async Task ReportChangesAsync(Action served)
         {
-            (NodeHealthReport? report, Task changed) = Latest();
-            if (report is not null)
+            while (true)
             {
-                try
+                (NodeHealthReport? report, Task changed) = Latest();
+                if (report is not null)
                 {
                     await client.ReportAsync(report, cancellationToken: ct);
+                    served();
                 }
-                catch (RpcException e) when (e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
-                {
-                    // A Docker Engine, or a manager of an earlier version.
-                    await Task.Delay(Timeout.Infinite, ct);
-                }
-                catch (RpcException) when (!ct.IsCancellationRequested)
-                {
-                    // The session reports problems with the manager.
-                    await Task.Delay(Pause, time, ct);
-                    continue;
-                }
-            }
 
-            await changed.WaitAsync(ct);
+                await changed.WaitAsync(ct);
+            }
         }
     }
 

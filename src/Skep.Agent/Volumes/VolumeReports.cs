@@ -4,6 +4,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Channels;
 using Skep.Agent.Executors;
+using Skep.Api;
 using Skep.Identity.Joining;
 using Skep.Specs;
 using Skep.V1;

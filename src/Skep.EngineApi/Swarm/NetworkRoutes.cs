@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Skep.Api;
 using Skep.EngineApi.Engine;
 using Skep.EngineApi.Http;
 using Skep.EngineApi.Json;
@@ -102,8 +103,7 @@ internal sealed class NetworkRoutes(LocalEngine engine)
                 await r.Control.RemoveNetworkAsync(new() { NetworkId = network.Id }, r.Call);
                 r.Response.StatusCode = StatusCodes.Status204NoContent;
             }
-            catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition
-                && e.Status.Detail.Contains("still stopping", StringComparison.Ordinal))
+            catch (RpcException e) when (CallErrors.IsNetworkBeingLeft(e))
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(100), r.Timeout);
             }

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Skep.Api;
 using Skep.Api.Calls;
 using Skep.Identity.Certificates;
 using Skep.Identity.Joining;

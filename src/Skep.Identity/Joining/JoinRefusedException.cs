@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Skep.Api;
 
 namespace Skep.Identity.Joining;
 

@@ -24,6 +24,8 @@ internal sealed class CallAdmission(
     /// <summary>SwarmKit's header of a forwarded call (source: moby/swarmkit protobuf/plugin/raftproxy).</summary>
     public const string Redirect = "redirect";
 
+    private const string SystemUserHeader = "skep-system-user";
+
     // All calls of a connection have the same certificate object, so its subject is parsed once.
     private readonly ConditionalWeakTable<X509Certificate2, CertificateFacts> _facts = [];
 
@@ -32,8 +34,11 @@ internal sealed class CallAdmission(
     /// <exception cref="RpcException">PermissionDenied: this caller may not make this call.</exception>
     public (CallerIdentity? Caller, IDisposable? Open) Admit(HttpContext http)
     {
-        if (http.Features.Get<ControlSocketFeature>() is not null)
+        if (http.Features.Get<ControlSocketFeature>() is { } socket)
         {
+            // The header is for the leader, if the call is forwarded. It replaces any that the client has sent.
+            http.Request.Headers[SystemUserHeader] = socket.SystemUser;
+            http.Items[Principal.Key] = Principal.OfSystemUser(socket.SystemUser);
             http.Items[CallerIdentity.UserStateKey] = CallerIdentity.Local(identity.Current);
             GatewayHeaders.Screen(http.Request.Headers, isForwardedByManager: false);
             return (null, null);
@@ -63,7 +68,9 @@ internal sealed class CallAdmission(
             // A follower forwards the calls of its control socket under its own certificate.
             bool isFromControlSocket = caller is { IsManager: true, ForwardedBy: null } && http.Request.Headers.ContainsKey(Redirect);
             GatewayHeaders.Screen(http.Request.Headers, isFromControlSocket);
-            http.Items[Principal.Key] = isFromControlSocket ? Principal.ControlSocket : Principal.Node(caller.NodeId, caller.RemoteAddress);
+            http.Items[Principal.Key] = isFromControlSocket
+                ? Principal.OfSystemUser(ForwardedSystemUser(http))
+                : Principal.Node(caller.NodeId, caller.RemoteAddress);
             http.Items[CallerIdentity.UserStateKey] = caller;
             if (access == NodeAccess.Nodes)
             {
@@ -77,6 +84,9 @@ internal sealed class CallAdmission(
             throw;
         }
     }
+
+    private static string ForwardedSystemUser(HttpContext http) =>
+        http.Request.Headers[SystemUserHeader] is [{ } user] && ControlSocketFeature.IsName(user) ? user : "";
 
     private static string? RemoteAddress(HttpContext http) =>
         http.Connection.RemoteIpAddress is { } ip

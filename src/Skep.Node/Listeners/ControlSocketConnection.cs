@@ -26,7 +26,7 @@ internal static class ControlSocketConnection
     private static async Task RunAsync(
         ConnectionContext connection, ConnectionDelegate next, Func<SslServerAuthenticationOptions> tls, TimeProvider time)
     {
-        connection.Features.Set(ControlSocketFeature.Instance);
+        connection.Features.Set(ControlSocketFeature.Of(connection));
         using var opening = new CancellationTokenSource(OpeningTimeout, time);
         try
         {

@@ -67,17 +67,23 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         {
             Sessions = _proxy.HoldAsync,
         };
-        _parts = new ManagerParts(
-            Store, log.Groups, node.Identity, node.Keys, transport, services.Fleet, services.LeaderLoops,
-            FormerManagerBlobs.DirectoryIn(node.State), Path.Combine(node.State.Root, "incidents"), node.Time, node.Logs)
+        var hostParts = new ManagerHostParts
         {
+            Transport = transport,
+            Keys = node.Keys,
+            ImageDirectory = FormerManagerBlobs.DirectoryIn(node.State),
+            IncidentFile = Path.Combine(node.State.Root, "incidents"),
+            Groups = log.Groups,
+            Fleet = services.Fleet,
+            LeaderLoops = services.LeaderLoops,
             Streams = services.Streams,
             ConsoleUrl = services.ConsoleUrl,
         };
-        _parts.Managers.ServicesBackup = services.BackUpAsync;
-        _leaderMethods = new LeaderMethods(_parts, node.Logger<LeaderMethods>());
+        _parts = new ManagerParts(Store, node.Identity, hostParts, node.Time, node.Logs);
+        _parts.Quorum.Managers.ServicesBackup = services.BackUpAsync;
+        _leaderMethods = new LeaderMethods(_parts.Nodes, node.Logger<LeaderMethods>());
         _uplinkLoop = new UplinkLoop(
-            uplink, Store.Members, node.Identity, _parts.Nodes, _leaderMethods.InvokeAsync, node.Time, node.Logger<UplinkLoop>());
+            uplink, Store.Members, node.Identity, _parts.Nodes.Dispatcher, _leaderMethods.InvokeAsync, node.Time, node.Logger<UplinkLoop>());
         _watch = new LeaderWatch(() => Store.Members.View, Store.Members.IsConnected, NameOf, node.Time);
         _leadership = new Leadership(Store.Members, _parts, _watch, CompleteBootstrapAsync, node.Time, node.Logger<Leadership>());
         _gossip = new GossipRelay(Store.Store, new IPEndPoint(remote.Address, GossipRelay.Port), node.Time, node.Logger<GossipRelay>());
@@ -153,7 +159,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
 
     private Task<ManagerServer> ListenAsync()
     {
-        var admission = new CallAdmission(_node.Identity, Membership, _streams, _parts.Nodes.Hear);
+        var admission = new CallAdmission(_node.Identity, Membership, _streams, _parts.Nodes.Dispatcher.Hear);
         var packages = new PackageStore(Path.Combine(_node.State.Root, "packages"), AppContext.BaseDirectory);
         return ManagerServer.StartAsync(
             _node.Options,
@@ -173,20 +179,21 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             },
             added =>
             {
-                Add(added, _parts);
+                added.AddServicesOf(_parts);
                 added.AddSingleton(new PackagesService(packages));
                 added.AddSingleton(new AgentProxyService(
                     _leaderMethods.InvokeAsync,
-                    _parts.Nodes.UntilRunningAsync,
+                    _parts.Nodes.Dispatcher.UntilRunningAsync,
                     Membership,
                     () => Store.Members.View.AppliedIndex,
                     _node.Time));
-                added.AddSingleton(new ComposeFilesService());
                 _services.AddRouteServices(added);
             },
             routes =>
             {
-                Map(routes);
+                routes.MapServicesOf(_parts);
+                routes.MapGrpcService<PackagesService>();
+                routes.MapGrpcService<AgentProxyService>();
                 _services.MapRoutes(routes);
             },
             _node.Logs,
@@ -196,24 +203,24 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     private void StartLoops()
     {
         Meter meter = NodeMetrics.OfManager(Store);
-        DispatcherMetrics.AddTo(meter, _parts.Nodes, _proxy);
-        ImageMetrics.AddTo(meter, _parts.Images, () => Store.Members.View.IsLeading);
-        EndpointMetrics.AddTo(meter, _parts.EndpointTable);
-        RouterHubMetrics.AddTo(meter, _parts.RouterHub);
+        DispatcherMetrics.AddTo(meter, _parts.Nodes.Dispatcher, _proxy);
+        ImageMetrics.AddTo(meter, _parts.Storage.Images, () => Store.Members.View.IsLeading);
+        EndpointMetrics.AddTo(meter, _parts.Traffic.EndpointTable);
+        RouterHubMetrics.AddTo(meter, _parts.Traffic.Routers);
         meter.CreateObservableGauge(
             "skep.routes.unserved",
-            () => Store.Members.View.IsLeading ? _parts.HttpRoutes.UnservedCount : 0,
+            () => Store.Members.View.IsLeading ? _parts.Traffic.Routes.UnservedCount : 0,
             description: "HTTP routes that are not served because of their labels, a conflict or the lack of a router");
-        SiteCertificateMetrics.AddTo(meter, _parts.SiteCertificates.Counts);
+        SiteCertificateMetrics.AddTo(meter, _parts.Traffic.Certificates.Counts);
         _meters =
         [
             meter,
-            UsageMetrics.Start(_parts.Usage.Rows, TimeProvider.System),
-            ServiceMetrics.Start(() => Store.Members.View.IsLeading ? _parts.Lists.ServiceCounts() : [], TimeProvider.System),
+            UsageMetrics.Start(_parts.Nodes.Usage.Rows, TimeProvider.System),
+            ServiceMetrics.Start(() => Store.Members.View.IsLeading ? _parts.Status.Lists.ServiceCounts() : [], TimeProvider.System),
             SiteCertificateMetrics.Start(
-                () => Store.Members.View.IsLeading ? [.. _parts.SiteCertificates.Statuses().Values] : [], TimeProvider.System),
+                () => Store.Members.View.IsLeading ? [.. _parts.Traffic.Certificates.Statuses().Values] : [], TimeProvider.System),
             IncidentMetrics.Start(_parts, () => Store.Members.View.IsLeading),
-            StackMetrics.Start(() => Store.Members.View.IsLeading ? _parts.Stacks.DeploymentStates() : [], TimeProvider.System),
+            StackMetrics.Start(() => Store.Members.View.IsLeading ? _parts.Deployments.Stacks.DeploymentStates() : [], TimeProvider.System),
         ];
         _parts.Start();
         _gossip.Start();
@@ -269,84 +276,4 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     [LoggerMessage(
         EventId = 2271, Level = LogLevel.Warning, Message = "This manager's certificate expired at {Expiry:u} and has been renewed")]
     private static partial void LogRenewed(ILogger logger, DateTimeOffset expiry);
-
-    private static void Add(IServiceCollection services, ManagerParts parts)
-    {
-        services.AddSingleton(parts.Authority);
-        services.AddSingleton(parts.NodeCertificates);
-        services.AddSingleton(parts.ExpiredCertificates);
-        services.AddSingleton(parts.Control);
-        services.AddSingleton(parts.Why);
-        services.AddSingleton(parts.Plans);
-        services.AddSingleton(parts.Stacks);
-        services.AddSingleton(parts.HttpRoutes);
-        services.AddSingleton(parts.Shares);
-        services.AddSingleton(parts.Volumes);
-        services.AddSingleton(parts.VolumeOperations);
-        services.AddSingleton(parts.Images.ImagesService);
-        services.AddSingleton(parts.Images.BlobsService);
-        services.AddSingleton(parts.Images.ReplicasService);
-        services.AddSingleton(parts.Lists);
-        services.AddSingleton(parts.Moves);
-        services.AddSingleton(parts.Jobs);
-        services.AddSingleton(parts.Rollouts);
-        services.AddSingleton(parts.Alerts);
-        services.AddSingleton(parts.Dispatcher);
-        services.AddSingleton(parts.Endpoints);
-        services.AddSingleton(parts.Routers);
-        services.AddSingleton(parts.SiteCertificates);
-        services.AddSingleton(parts.LogBroker);
-        services.AddSingleton(parts.Logs);
-        services.AddSingleton(parts.Connections);
-        services.AddSingleton(parts.Watch);
-        services.AddSingleton(parts.RegistryLogins);
-        services.AddSingleton(parts.Attachments);
-        services.AddSingleton(parts.Health);
-        services.AddSingleton(parts.NodeHealth);
-        services.AddSingleton(parts.Usage);
-        services.AddSingleton(parts.Membership);
-        services.AddSingleton(parts.Managers);
-    }
-
-    private static void Map(IEndpointRouteBuilder routes)
-    {
-        routes.MapGrpcService<CertificateAuthorityService>();
-        routes.MapGrpcService<NodeCertificateService>();
-        routes.MapGrpcService<ExpiredCertificateService>();
-        routes.MapGrpcService<ControlService>();
-        routes.MapGrpcService<Skep.Manager.Why.WhyExplainer>();
-        routes.MapGrpcService<ComposeFilesService>();
-        routes.MapGrpcService<SpecEditorService>();
-        routes.MapGrpcService<Skep.Manager.Why.PlansService>();
-        routes.MapGrpcService<Skep.Manager.Stacks.StacksService>();
-        routes.MapGrpcService<Skep.Manager.Sites.Explanations.HttpRoutesService>();
-        routes.MapGrpcService<Skep.Manager.Shares.SharesService>();
-        routes.MapGrpcService<Skep.Manager.Volumes.VolumesService>();
-        routes.MapGrpcService<Skep.Manager.VolumeOperations.VolumeOperationsService>();
-        routes.MapGrpcService<Skep.Manager.Images.ClusterImagesService>();
-        routes.MapGrpcService<Skep.Manager.Images.ImageBlobsService>();
-        routes.MapGrpcService<Skep.Manager.Images.ImageReplicasService>();
-        routes.MapGrpcService<Skep.Manager.Listing.ListsService>();
-        routes.MapGrpcService<Skep.Manager.Moves.MovesService>();
-        routes.MapGrpcService<Skep.Manager.Jobs.JobsService>();
-        routes.MapGrpcService<Skep.Manager.Rollouts.RolloutsService>();
-        routes.MapGrpcService<Skep.Manager.Alerts.AlertsService>();
-        routes.MapGrpcService<Skep.Manager.Dispatch.DispatcherService>();
-        routes.MapGrpcService<Skep.Manager.Endpoints.EndpointsService>();
-        routes.MapGrpcService<Skep.Manager.Sites.Routers.RoutersService>();
-        routes.MapGrpcService<Skep.Manager.Sites.Certificates.SiteCertificatesService>();
-        routes.MapGrpcService<Skep.Manager.Logs.LogBrokerService>();
-        routes.MapGrpcService<Skep.Manager.Logs.LogsService>();
-        routes.MapGrpcService<Skep.Manager.Connections.TaskConnectionsService>();
-        routes.MapGrpcService<Skep.Manager.Watch.WatchService>();
-        routes.MapGrpcService<Skep.Manager.Registries.RegistryLoginsService>();
-        routes.MapGrpcService<Skep.Manager.Attachments.ResourceAllocatorService>();
-        routes.MapGrpcService<Skep.Manager.Health.HealthService>();
-        routes.MapGrpcService<Skep.Manager.Health.NodeHealthService>();
-        routes.MapGrpcService<Skep.Manager.Metering.UsageService>();
-        routes.MapGrpcService<RaftMembershipService>();
-        routes.MapGrpcService<ManagersService>();
-        routes.MapGrpcService<PackagesService>();
-        routes.MapGrpcService<AgentProxyService>();
-    }
 }

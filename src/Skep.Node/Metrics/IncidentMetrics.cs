@@ -9,7 +9,7 @@ internal static class IncidentMetrics
 {
     public static Meter Start(ManagerParts manager, Func<bool> isLeading)
     {
-        AlertsService alerts = manager.Alerts;
+        AlertsService alerts = manager.Status.Alerts;
         var meter = new Meter(NodeMetrics.MeterName);
         meter.CreateObservableGauge(
             "skep.incidents.open", () => isLeading() ? alerts.Incidents.Count(static i => i.EndedAt is null) : 0, description: "Incidents");

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Skep.Manager.Sites.Routers;
+using Skep.Manager.Routing.Routers;
 
 namespace Skep.Node.Metrics;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Skep.Manager.Sites.Certificates;
+using Skep.Manager.Routing.Certificates;
 using Skep.V1;
 
 namespace Skep.Node.Metrics;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
+using Skep.Api;
 using Skep.Identity.Authorization;
 using Skep.Identity.Certificates;
 using Skep.Identity.Joining;

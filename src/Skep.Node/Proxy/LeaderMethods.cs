@@ -9,30 +9,30 @@ using Method = Skep.V1.ProxiedCall.Types.Method;
 namespace Skep.Node.Proxy;
 
 /// <summary>Passes proxied calls to the leader's gRPC services.</summary>
-internal sealed partial class LeaderMethods(ManagerParts parts, ILogger logger)
+internal sealed partial class LeaderMethods(NodesArea nodes, ILogger logger)
 {
     /// <summary>The <see cref="Uplink"/> of the leader itself. It does not throw.</summary>
     public async Task<ProxiedResponse> InvokeAsync(AgentCall call, Func<ByteString, Task> respond, CancellationToken ct)
     {
         if (!call.IsRepeated)
         {
-            parts.Nodes.Hear(call.Caller.NodeId);
+            nodes.Dispatcher.Hear(call.Caller.NodeId);
         }
         var context = new ProxiedCallContext(call, ct);
         try
         {
             return await (call.Method switch
             {
-                Method.Session => StreamAsync<SessionRequest, SessionMessage>(parts.Dispatcher.Session),
-                Method.ResumeSession => StreamAsync<SessionRequest, SessionMessage>(parts.Dispatcher.ResumeSessionAsync),
-                Method.HoldSession => StreamAsync<AssignmentsRequest, AssignmentsMessage>(parts.Dispatcher.HoldSessionAsync),
-                Method.ListenForLogs => StreamAsync<ListenSubscriptionsRequest, SubscriptionMessage>(parts.LogBroker.ListenSubscriptions),
-                Method.ListenForConnections => StreamAsync<ListenRequest, ConnectionRequest>(parts.Connections.Listen),
-                Method.Heartbeat => UnaryAsync(HeartbeatRequest.Parser, parts.Dispatcher.Heartbeat),
-                Method.UpdateTaskStatus => UnaryAsync(UpdateTaskStatusRequest.Parser, parts.Dispatcher.UpdateTaskStatus),
-                Method.UpdateVolumeStatus => UnaryAsync(UpdateVolumeStatusRequest.Parser, parts.Dispatcher.UpdateVolumeStatus),
-                Method.ReportHealth => UnaryAsync(NodeHealthReport.Parser, parts.NodeHealth.Report),
-                Method.ReportUsage => UnaryAsync(UsageReport.Parser, parts.Usage.Report),
+                Method.Session => StreamAsync<SessionRequest, SessionMessage>(nodes.Sessions.Session),
+                Method.ResumeSession => StreamAsync<SessionRequest, SessionMessage>(nodes.Sessions.ResumeSessionAsync),
+                Method.HoldSession => StreamAsync<AssignmentsRequest, AssignmentsMessage>(nodes.Sessions.HoldSessionAsync),
+                Method.ListenForLogs => StreamAsync<ListenSubscriptionsRequest, SubscriptionMessage>(nodes.LogBroker.ListenSubscriptions),
+                Method.ListenForConnections => StreamAsync<ListenRequest, ConnectionRequest>(nodes.Connections.Listen),
+                Method.Heartbeat => UnaryAsync(HeartbeatRequest.Parser, nodes.Sessions.Heartbeat),
+                Method.UpdateTaskStatus => UnaryAsync(UpdateTaskStatusRequest.Parser, nodes.Sessions.UpdateTaskStatus),
+                Method.UpdateVolumeStatus => UnaryAsync(UpdateVolumeStatusRequest.Parser, nodes.Sessions.UpdateVolumeStatus),
+                Method.ReportHealth => UnaryAsync(NodeHealthReport.Parser, nodes.Health.Report),
+                Method.ReportUsage => UnaryAsync(UsageReport.Parser, nodes.Usage.Report),
                 _ => Task.FromResult(AgentCall.End(StatusCode.Unimplemented, $"unknown method {call.Method}: upgrade the leader")),
             });
         }

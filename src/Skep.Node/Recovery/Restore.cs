@@ -7,6 +7,7 @@ using Skep.Identity.Certificates;
 using Skep.Identity.Files;
 using Skep.Identity.Tokens;
 using Skep.Linux;
+using Skep.Manager;
 using Skep.Manager.Recovery;
 using Skep.Node.Addresses;
 using Skep.Node.Managers;
@@ -96,7 +97,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
                 await Task.Run(Read, ct);
             string nodeId = Ids.New();
             RestoredCluster restored = options.RestoreAsNew
-                ? RestoredCluster.AsNew(content, header.Index, nodeId, time)
+                ? RestoredCluster.AsNew(content, header.Index, nodeId, time, ClonedCluster.SuspendSideEffects)
                 : RestoredCluster.Same(content, header.Index, nodeId, time.GetUtcNow());
             SeededGroup[] groups = [znodes.Group, .. services.Streams is { } streams ? RestoredStreams.Groups(streams) : []];
             byte[]? unlockKey = await WriteAsync(header, restored, groups, ct);

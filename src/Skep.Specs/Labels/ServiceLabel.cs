@@ -1,3 +1,5 @@
+using Skep.Api;
+
 namespace Skep.Specs.Labels;
 
 /// <summary>One <c>skep.*</c> label of services: a row of the catalogue in <see cref="SkepLabels"/>.</summary>

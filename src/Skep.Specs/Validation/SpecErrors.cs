@@ -35,6 +35,16 @@ public sealed class SpecErrors
         }
     }
 
+    /// <summary>Adds the error of a reference to an object that does not exist.</summary>
+    public void AddMissing(string field, string message)
+    {
+        if (_found.Count < PlanLimits.MaxProblems)
+        {
+            Add(field, message);
+            _found[^1].IsMissingReference = true;
+        }
+    }
+
     /// <summary>Adds an error if a condition holds, and returns the condition.</summary>
     public bool AddIf(bool isWrong, string field, string message, StatusCode code = StatusCode.InvalidArgument)
     {

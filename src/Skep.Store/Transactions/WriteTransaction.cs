@@ -72,7 +72,7 @@ public sealed class WriteTransaction : IStoreView
         }
         if ((o.Meta?.Version?.Index ?? 0) != old.Meta.Version.Index)
         {
-            throw new StoreException(StoreErrorKind.OutOfSequence, "update out of sequence");
+            throw new StoreException(StoreErrorKind.OutOfSequence, CallErrors.OutOfSequence);
         }
         CheckName(o);
         o.Meta = new Meta { Version = old.Meta.Version.Clone(), CreatedAt = old.Meta.CreatedAt, UpdatedAt = _now };

@@ -150,17 +150,17 @@ internal static class CommandFactory
     private static async Task<int> RunAsync(ParseResult parsed, Func<Session, CancellationToken, Task> run, CancellationToken ct)
     {
         var around = (CommandEnvironment)parsed.InvocationConfiguration;
-        string socket = parsed.GetValue(GlobalFlags.Socket)!;
+        var address = ManagerAddress.Of(parsed);
         try
         {
-            using var connection = new ControlConnection(socket, around.WarnOfStale);
+            using var connection = new ControlConnection(address, around.WarnOfStale);
             var session = new Session(parsed, connection, around);
             await run(session, ct);
             return session.HasFailed ? FailureExitCode : session.ExitCode;
         }
         catch (RpcException e)
         {
-            throw new UserException(ControlConnection.Unreachable(e, socket) ?? e.Status.Detail);
+            throw new UserException(ControlConnection.Unreachable(e, address.Socket) ?? e.Status.Detail);
         }
         catch (UnauthorizedAccessException e)
         {

@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace Swarmctl.Connection;
 
 /// <summary>One invocation of a command: its arguments, flags and output. Subclasses add the connection.</summary>
-internal abstract class CommandRun(ParseResult flags, CommandEnvironment around)
+internal class CommandRun(ParseResult flags, CommandEnvironment around)
 {
     public ParseResult Flags => flags;
 

@@ -8,12 +8,13 @@ using Swarmctl.Output;
 
 namespace Swarmctl.Connection;
 
-/// <summary>Sends calls to a manager's console in gRPC-Web, with the token in <c>SWARM_TOKEN</c>.</summary>
+/// <summary>Sends calls to a manager's console in gRPC-Web, with a context's token or the one in <c>SWARM_TOKEN</c>.</summary>
 internal sealed class ConsoleHandler : HttpMessageHandler
 {
     private const string TokenVariable = "SWARM_TOKEN";
     private const string CaVariable = "SWARM_CA_FILE";
     private const int MaxErrorBytes = 4096;
+    private const int MaxTokenChars = 4096;
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(15);
 
@@ -24,8 +25,9 @@ internal sealed class ConsoleHandler : HttpMessageHandler
     private readonly HttpMessageInvoker _http;
 
     /// <exception cref="UserException">The URL, the token or the CA file is invalid.</exception>
-    public ConsoleHandler(string url)
+    public ConsoleHandler(ManagerAddress address)
     {
+        string url = address.Socket;
         _origin = Uri.TryCreate(url, UriKind.Absolute, out Uri? origin) && origin is { PathAndQuery: "/", UserInfo: "" }
             ? origin
             : throw new UserException("invalid --socket: expected the console's URL without a login or a path, as in https://HOST:8080");
@@ -33,17 +35,18 @@ internal sealed class ConsoleHandler : HttpMessageHandler
         {
             throw new UserException($"{url} would get the token unencrypted: use https://");
         }
-        _token = Environment.GetEnvironmentVariable(TokenVariable)?.Trim().TrimStart('\uFEFF') ?? "";
+        _token = ReadToken(address.TokenFile)?.Trim().TrimStart('\uFEFF') ?? "";
         if (_token.Length == 0 || !_token.All(static c => char.IsAsciiLetterOrDigit(c) || c == '_'))
         {
-            throw new UserException($"{url} needs a token: set {TokenVariable} to what swarmctl token create has printed");
+            string place = address.TokenFile is { } file ? $"replace the content of {file} with" : $"set {TokenVariable} to";
+            throw new UserException($"{url} needs a token: {place} what swarmctl token create has printed");
         }
         var sockets = new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
             UseProxy = !origin.IsLoopback,
             ConnectTimeout = ConnectTimeout,
-            SslOptions = TlsOptions(),
+            SslOptions = TlsOptions(address.CaFile),
         };
         _http = new(new GrpcWebHandler(GrpcWebMode.GrpcWeb, sockets));
     }
@@ -87,9 +90,27 @@ internal sealed class ConsoleHandler : HttpMessageHandler
         return OneLine.Of(await response.Content.ReadAsStringAsync(ct));
     }
 
-    private static SslClientAuthenticationOptions TlsOptions()
+    private static string? ReadToken(string? path)
     {
-        if (Environment.GetEnvironmentVariable(CaVariable) is not { Length: > 0 } path)
+        if (path is null)
+        {
+            return Environment.GetEnvironmentVariable(TokenVariable);
+        }
+        try
+        {
+            using StreamReader file = File.OpenText(path);
+            char[] text = new char[MaxTokenChars];
+            return new(text, 0, file.ReadBlock(text));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new UserException($"cannot read the context's token: {e.Message}");
+        }
+    }
+
+    private static SslClientAuthenticationOptions TlsOptions(string? caFile)
+    {
+        if ((caFile ?? Environment.GetEnvironmentVariable(CaVariable)) is not { Length: > 0 } path)
         {
             return new();
         }
@@ -101,7 +122,7 @@ internal sealed class ConsoleHandler : HttpMessageHandler
         }
         catch (Exception e) when (e is IOException or CryptographicException)
         {
-            throw new UserException($"cannot read the certificates in {CaVariable}={path}: {e.Message}");
+            throw new UserException($"cannot read the certificates in {(caFile is null ? $"{CaVariable}=" : "")}{path}: {e.Message}");
         }
     }
 

@@ -19,9 +19,16 @@ internal sealed class ControlConnection : IDisposable
 
     /// <param name="stale">Called with the reason when a response may be stale.</param>
     public ControlConnection(string socket, Action<string> stale)
+        : this(new ManagerAddress(socket), stale)
     {
-        Socket = socket;
-        HttpMessageHandler http = ConsoleHandler.IsFor(socket) ? new ConsoleHandler(socket) : new SocketsHttpHandler
+    }
+
+    /// <param name="stale">Called with the reason when a response may be stale.</param>
+    public ControlConnection(ManagerAddress address, Action<string> stale)
+    {
+        Address = address;
+        string socket = address.Socket;
+        HttpMessageHandler http = ConsoleHandler.IsFor(socket) ? new ConsoleHandler(address) : new SocketsHttpHandler
         {
             ConnectCallback = (_, ct) => OpenAsync(socket, Retries, ct),
             UseProxy = false,
@@ -35,7 +42,9 @@ internal sealed class ControlConnection : IDisposable
         Control = new Control.ControlClient(Invoker);
     }
 
-    public string Socket { get; }
+    public ManagerAddress Address { get; }
+
+    public string Socket => Address.Socket;
 
     /// <summary>Whether the command retries an unreachable manager, so that ssh's errors should not be printed.</summary>
     public bool Retries { get; set; }

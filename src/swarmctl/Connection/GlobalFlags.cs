@@ -5,14 +5,22 @@ namespace Swarmctl.Connection;
 /// <summary>The flags that every command has.</summary>
 internal static class GlobalFlags
 {
+    public const string SocketVariable = "SWARM_SOCKET";
+    public const string UsualSocket = "/var/run/swarmd.sock";
+
     public static readonly Option<string> Socket = new("--socket", "-s")
     {
         Description =
             "Socket to connect to the Swarm manager, ssh://user@host for a manager on another machine, or a console's https:// URL with "
             + "$SWARM_TOKEN (default \"/var/run/swarmd.sock\", or $SWARM_SOCKET)",
-        DefaultValueFactory = _ => Environment.GetEnvironmentVariable("SWARM_SOCKET") is { Length: > 0 } socket
-            ? socket
-            : "/var/run/swarmd.sock",
+        DefaultValueFactory = _ => Environment.GetEnvironmentVariable(SocketVariable) is { Length: > 0 } socket ? socket : UsualSocket,
+        Recursive = true,
+        HelpName = "string",
+    };
+
+    public static readonly Option<string> Context = new("--context")
+    {
+        Description = "Saved context to use in place of the current one (or $SWARM_CONTEXT)",
         Recursive = true,
         HelpName = "string",
     };

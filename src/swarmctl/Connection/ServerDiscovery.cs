@@ -61,7 +61,8 @@ internal static class ServerDiscovery
     private static async Task<FoundServers> FindAsync(
         ParseResult flags, string fallback, Func<ControlConnection, CancellationToken, Task<IEnumerable<string>>> ask, CancellationToken ct)
     {
-        string socket = flags.GetValue(GlobalFlags.Socket)!;
+        var manager = ManagerAddress.Of(flags);
+        string socket = manager.Socket;
         SshMachine? via = SshMachine.Parse(socket)?.Machine;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
         timeout.CancelAfter(via is null ? Timeout : SshConnection.LoginTimeout);
@@ -69,7 +70,7 @@ internal static class ServerDiscovery
         try
         {
             // Stale addresses are good enough to try.
-            using var control = new ControlConnection(socket, stale: static _ => { });
+            using var control = new ControlConnection(manager, stale: static _ => { });
             string[] addresses = [.. (await ask(control, timeout.Token)).Distinct()];
             if (addresses.Length > 0)
             {

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Api;
 using Version = Docker.Swarmkit.V1.Version;
 
 namespace Swarmctl.Connection;
@@ -28,8 +29,7 @@ internal static class VersionedChange
             {
                 return await change(before);
             }
-            catch (RpcException e) when (
-                attempt < MaxAttempts && e.Status.Detail.Contains("update out of sequence", StringComparison.Ordinal))
+            catch (RpcException e) when (attempt < MaxAttempts && CallErrors.IsOutOfSequence(e))
             {
                 // Nothing was changed, so the next attempt starts from the current version.
             }

@@ -51,6 +51,15 @@ internal static class PlannedChange
         return service;
     }
 
+    /// <summary>Prints the warnings of a spec that a rollback restores. The rollback itself reports the errors.</summary>
+    public static async Task WarnAsync(Session s, Service stored, ServiceSpec? restored, CancellationToken ct)
+    {
+        if (restored is not null && await OptionalAsync(s, token => RequestAsync(s, stored, restored, token), ct) is { } plan)
+        {
+            Warn(s, plan.Warnings);
+        }
+    }
+
     /// <summary>Prints the plan of a change. The command fails if the plan has errors.</summary>
     public static async Task ShowAsync(Session s, Service? stored, ServiceSpec spec, CancellationToken ct)
     {
@@ -93,8 +102,11 @@ internal static class PlannedChange
         }
     }
 
-    public static string Describe(FieldChange change) => OneLine.Of(
-        $"{change.Field}: {(change.From.Length == 0 ? change.To : $"{change.From} → {(change.To.Length == 0 ? "(none)" : change.To)}")}");
+    public static string Describe(FieldChange change)
+    {
+        string after = change.To.Length == 0 ? "(none)" : change.To;
+        return OneLine.Of($"{ChangeText.NameOf(change)}: {(change.From.Length == 0 ? change.To : $"{change.From} → {after}")}");
+    }
 
     public static void Warn(Session s, IEnumerable<SpecProblem> warnings) =>
         warnings.ToList().ForEach(warning => s.Around.Warn(OneLine.Of(warning.Message)));

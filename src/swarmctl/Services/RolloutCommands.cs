@@ -97,6 +97,8 @@ internal static class RolloutCommands
                 s.Around.Warn($"{present.Spec.Annotations.Name} already has the spec of revision {fix.Revision}");
                 return present;
             }
+            bool isPrevious = fix.UpdateService.Rollback == UpdateServiceRequest.Types.Rollback.Previous;
+            await PlannedChange.WarnAsync(s, present, isPrevious ? present.PreviousSpec : fix.UpdateService.Spec, ct);
             return (await s.Control.UpdateServiceAsync(fix.UpdateService, cancellationToken: ct)).Service;
         }
     }

@@ -33,7 +33,11 @@ internal static class ServiceChange
     public static Task<Service> RollBackAsync(Session s, string name, CancellationToken ct) => VersionedChange.MakeAsync(
         () => s.ServiceAsync(name, ct),
         service => service.Meta?.Version,
-        service => SendAsync(s, service, service.Spec, UpdateServiceRequest.Types.Rollback.Previous, ct),
+        async service =>
+        {
+            await PlannedChange.WarnAsync(s, service, service.PreviousSpec, ct);
+            return await SendAsync(s, service, service.Spec, UpdateServiceRequest.Types.Rollback.Previous, ct);
+        },
         isMade: static _ => false);
 
     // The manager would keep the number, because it cannot tell this from the deployment of a file.

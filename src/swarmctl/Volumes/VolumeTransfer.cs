@@ -59,7 +59,7 @@ internal sealed class VolumeTransfer(Session s, VolumeOperation operation)
     private async Task<bool> ReceiveAsync(Stream output, CancellationToken ct)
     {
         // A slow file must not block the connection that polls.
-        using var connection = new ControlConnection(s.Connection.Socket, s.Around.WarnOfStale);
+        using var connection = new ControlConnection(s.Connection.Address, s.Around.WarnOfStale);
         using AsyncServerStreamingCall<VolumeData> call =
             new Client(connection.Invoker).Download(new() { Id = operation.Id }, cancellationToken: ct);
         while (await call.ResponseStream.MoveNext(ct))
@@ -76,7 +76,7 @@ internal sealed class VolumeTransfer(Session s, VolumeOperation operation)
     // The last message follows only if all of the content could be read, and a file has proved authentic.
     private async Task<bool> SendAsync(Stream content, CancellationToken ct)
     {
-        using var connection = new ControlConnection(s.Connection.Socket, s.Around.WarnOfStale);
+        using var connection = new ControlConnection(s.Connection.Address, s.Around.WarnOfStale);
         using AsyncClientStreamingCall<VolumeData, UploadVolumeResponse> call =
             new Client(connection.Invoker).Upload(cancellationToken: ct);
         await call.RequestStream.WriteAsync(new() { OperationId = operation.Id }, ct);

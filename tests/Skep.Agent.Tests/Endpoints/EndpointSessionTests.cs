@@ -3,6 +3,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Skep.Agent.Channels;
 using Skep.Agent.Endpoints;
 using Skep.Agent.Tests.Support;
 using Skep.Networking.Model;
@@ -96,7 +97,7 @@ public sealed class EndpointSessionTests : IAsyncLifetime
         Table.Refusal = new(StatusCode.Unimplemented, "Service is unimplemented.");
         Start();
         await _delays.CountAsync(1);
-        Assert.Equal(TableSupport.EarlierManagers, _session.Support);
+        Assert.Equal(ManagerSupport.EarlierManagers, _session.Support);
         Assert.Equal(["a manager does not serve it; upgrade all managers"], _stalls.All);
 
         Table.Refusal = null;
@@ -104,7 +105,7 @@ public sealed class EndpointSessionTests : IAsyncLifetime
         (await WatchAsync(2)).Writer.TryWrite(new() { Sequence = 1 });
 
         await Table.Acks.UntilAsync(static ack => ack.Sequence == 1, "the acknowledgment");
-        Assert.Equal(TableSupport.Assumed, _session.Support);
+        Assert.Equal(ManagerSupport.Assumed, _session.Support);
     }
 
     [Fact]
@@ -115,7 +116,7 @@ public sealed class EndpointSessionTests : IAsyncLifetime
 
         await _delays.CountAsync(1);
 
-        Assert.Equal(TableSupport.DockerManagers, _session.Support);
+        Assert.Equal(ManagerSupport.DockerManagers, _session.Support);
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Manager.Alerts;
-using Skep.Manager.Tests.Sites;
+using Skep.Manager.Tests.Routing;
 using Skep.V1;
 using Kind = Skep.V1.AlertReceiver.Types.Type;
 

@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
-using Skep.Manager.Sites;
+using Skep.Manager.Routing;
 using Skep.Store;
 using Skep.TestObjects;
 using static Docker.Swarmkit.V1.PortConfig.Types;

@@ -5,7 +5,7 @@ using Skep.Identity.Certificates;
 using Skep.Manager.Alerts;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Recovery;
-using Skep.Manager.Sites;
+using Skep.Manager.Routing;
 using Skep.Manager.Tests.Control;
 using Skep.Specs.Labels;
 using Skep.V1;
@@ -57,7 +57,7 @@ public sealed class RestoredClusterTests : IDisposable
     {
         Cluster before = _cluster.Cluster.Clone();
 
-        var restored = RestoredCluster.AsNew(Backup(), Index, NewNode, _cluster.Time);
+        var restored = RestoreAsNew();
 
         Assert.NotEqual(before.Id, restored.Cluster.Id);
         Assert.NotEqual(_cluster.Root.Digest, restored.Root.Digest);
@@ -89,7 +89,7 @@ public sealed class RestoredClusterTests : IDisposable
             StoredSettings.Put(tx, new() { AcmeDirectory = "https://acme.example/directory" });
         });
 
-        StoreSnapshot clone = RestoredCluster.AsNew(Backup(), Index, NewNode, _cluster.Time).Content.Store;
+        StoreSnapshot clone = RestoreAsNew().Content.Store;
 
         Assert.Equal("migrated", Assert.Single(clone.Tasks).Id);
         Assert.DoesNotContain(clone.Resources, static resource => StoredReceivers.Kind.KeyOf(resource) is not null);
@@ -124,5 +124,8 @@ public sealed class RestoredClusterTests : IDisposable
         restored.Content.Store.Tasks.Single(t => t.Id == task).Status.State;
 
     // What comes out of a file shares nothing with the store.
+    private RestoredCluster RestoreAsNew() =>
+        RestoredCluster.AsNew(Backup(), Index, NewNode, _cluster.Time, ClonedCluster.SuspendSideEffects);
+
     private Snapshot Backup() => _cluster.Store.TakeSnapshot().Clone();
 }

@@ -1,4 +1,4 @@
-using Skep.Manager.Tests.Sites;
+using Skep.Manager.Tests.Routing;
 using Skep.Manager.Tests.Stacks;
 using Skep.V1;
 using static Skep.Manager.Tests.Orchestration.LittleManager;

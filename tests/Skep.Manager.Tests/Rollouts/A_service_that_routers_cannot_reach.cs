@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration.Revisions;
-using Skep.Manager.Tests.Sites;
+using Skep.Manager.Tests.Routing;
 using Skep.Manager.Why;
 using Skep.V1;
 using static Skep.Manager.Tests.Orchestration.LittleManager;

@@ -2,7 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Manager.Orchestration.Updates;
 using Skep.Manager.Stacks;
-using Skep.Manager.Tests.Sites;
+using Skep.Manager.Tests.Routing;
 using Skep.Manager.Tests.Stacks;
 using Skep.Specs;
 using Skep.Specs.Schedules;

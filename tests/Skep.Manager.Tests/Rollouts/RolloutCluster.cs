@@ -5,7 +5,7 @@ using Skep.Manager.Autoscaling;
 using Skep.Manager.Control;
 using Skep.Manager.Incidents;
 using Skep.Manager.Rollouts;
-using Skep.Manager.Sites.Routers;
+using Skep.Manager.Routing.Routers;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.Why;

@@ -2,7 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Tests.Orchestration;
-using Skep.Manager.Tests.Sites;
+using Skep.Manager.Tests.Routing;
 using Skep.V1;
 using static Skep.Manager.Tests.Orchestration.LittleManager;
 using static Skep.Manager.Tests.Rollouts.RolloutCluster;

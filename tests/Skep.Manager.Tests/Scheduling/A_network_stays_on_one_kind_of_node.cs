@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
-using Skep.Manager.Moves;
+using Skep.Manager.Drains;
 using Skep.Manager.Scheduling;
 using Skep.Store;
 using Skep.TestObjects;

@@ -1,7 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Scheduling.Contention;
 using Skep.Manager.Tests.Orchestration;
-using Skep.Manager.Tests.Sites;
+using Skep.Manager.Tests.Routing;
 using Skep.Manager.Why;
 using Skep.Specs.Schedules;
 using Skep.TestObjects;

@@ -2,9 +2,9 @@ using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Rollouts;
+using Skep.Manager.Routing.Claims;
+using Skep.Manager.Routing.Explanations;
 using Skep.Manager.Scheduling;
-using Skep.Manager.Sites.Claims;
-using Skep.Manager.Sites.Explanations;
 using Skep.Manager.Stacks;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Manager.Why;
@@ -40,7 +40,7 @@ internal sealed class StackCluster : IProposer
 
     public HttpRoutesService Routes { get; private set; } = null!;
 
-    public List<Skep.Manager.Sites.Routers.ConnectedRouter> Routers { get; } = [];
+    public List<Skep.Manager.Routing.Routers.ConnectedRouter> Routers { get; } = [];
 
     public Dictionary<string, SiteCertificateStatus> Certificates { get; } = [];
 

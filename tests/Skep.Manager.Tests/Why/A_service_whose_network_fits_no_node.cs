@@ -66,7 +66,7 @@ public sealed class A_service_whose_network_fits_no_node : IDisposable
         _cluster.Change<Node>("skep", static n =>
         {
             n.Description.Engine.Labels.Remove(DataPathLabels.Endpoint);
-            n.Description.Engine.Labels[Specs.Labels.LabelLevel.EngineLabel] = "2";
+            n.Description.Engine.Labels[LabelLevel.EngineLabel] = "2";
             n.Description.Engine.Labels[DataPathLabels.Unavailable] = "not root";
         });
 

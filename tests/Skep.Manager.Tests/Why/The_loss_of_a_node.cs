@@ -1,6 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Tests.Rollouts;
-using Skep.Manager.Tests.Sites;
+using Skep.Manager.Tests.Routing;
 using Skep.Manager.Tests.Stacks;
 using Skep.TestObjects;
 using Skep.V1;

@@ -1,6 +1,7 @@
 using System.Net;
 using Docker.Swarmkit.V1;
 using Skep.Agent.Executors.Docker;
+using Skep.Api;
 using Skep.Identity;
 using Skep.Identity.Files;
 using Skep.Identity.Keys;

@@ -5,6 +5,7 @@ using System.Threading.Channels;
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Agent.Executors;
+using Skep.Api;
 using Skep.Linux;
 using Skep.Node.Relay;
 using Skep.Specs.Labels;

@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Skep.Agent.Channels;
-using Skep.Manager.Sites.Routers;
+using Skep.Manager.Routing.Routers;
 using Skep.Node.Services.Router;
 using Skep.Router;
 using Skep.V1;

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using Skep.Access.Admission;
-using Skep.Manager.Sites;
+using Skep.Manager.Routing;
 using Skep.Node.Services.WebConsole;
 using Skep.Store;
 using Skep.V1;

@@ -20,7 +20,7 @@ public sealed class A_deployment : StackTest
     public async Task Has_a_plan_that_lists_changes_restarts_volumes_and_fit()
     {
         var fits = new WillFitResponse { WantedTasks = 1, FittingTasks = 1 };
-        var image = new FieldChange { Field = "task.container.image", From = "nginx:1", To = "nginx:2" };
+        var image = new FieldChange { Field = "task.container.image", FileKey = "image", From = "nginx:1", To = "nginx:2" };
         var replicas = new FieldChange { Field = "replicated.replicas", From = "1", To = "3" };
         Stacks.Planned.Objects.Add(
         [
@@ -45,7 +45,7 @@ public sealed class A_deployment : StackTest
               create  secret   shop_token
               run     service  shop_migrate
               update  service  shop_web (its tasks restart)
-                        task.container.image: nginx:1 → nginx:2
+                        image: nginx:1 → nginx:2
               update  service  shop_api (no task restarts)
                         replicated.replicas: 1 → 3
               keep    service  shop_old (not in the file; --prune removes it)

@@ -117,7 +117,9 @@ public sealed class FakeManager : IAsyncDisposable
     public Task<CommandResult> RunAsync(params string[] args) => RunAsync("", args);
 
     /// <summary>Runs a command line whose standard input is the text given.</summary>
-    internal async Task<CommandResult> RunAsync(string input, string[] args)
+    internal Task<CommandResult> RunAsync(string input, string[] args) => RunWithoutSocketAsync(input, ["--socket", Socket, .. args]);
+
+    internal async Task<CommandResult> RunWithoutSocketAsync(string input, string[] args)
     {
         using var output = new StringWriter();
         using var errors = new StringWriter();
@@ -134,7 +136,7 @@ public sealed class FakeManager : IAsyncDisposable
             Variables = () => Variables,
             WorkingDirectory = () => WorkingDirectory,
         };
-        Task<int> run = CommandTree.RunAsync(["--socket", Socket, .. args], around);
+        Task<int> run = CommandTree.RunAsync(args, around);
         int exitCode = await run.WaitAsync(TimeSpan.FromSeconds(60));
         return new CommandResult(exitCode, output.ToString(), errors.ToString());
     }

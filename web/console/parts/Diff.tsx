@@ -6,9 +6,9 @@ export function Diff({ changes = [], max = changes.length }: { changes?: FieldCh
   if (changes.length === 0) return null;
   return (
     <div class="diff">
-      {changes.slice(0, max).map(({ field = "", from, to }) => (
+      {changes.slice(0, max).map(({ field = "", file_key, from, to }) => (
         <div key={field}>
-          <code>{visible(field)}</code>:{" "}
+          <code>{visible(file_key ?? field)}</code>:{" "}
           {from === to ? (
             "changed"
           ) : (

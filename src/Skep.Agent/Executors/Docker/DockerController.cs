@@ -157,7 +157,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
                     return;
                 case "unhealthy":
                     await ShutdownAsync(ct);
-                    throw new TaskRejectedException("unhealthy container");
+                    throw new TaskRejectedException(TaskErrors.Unhealthy);
             }
 
             await _watch.NextAsync(inspection, ct);
@@ -198,7 +198,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
                     return;
                 }
 
-                string cause = container.State!.OOMKilled ? "out of memory" : container.State!.Error;
+                string cause = container.State!.OOMKilled ? TaskErrors.OutOfMemory : container.State!.Error;
                 throw new TaskExitedException(code, cause, StatusOf(container));
             }
 
@@ -210,7 +210,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
                 _services.UnhealthyMarks.Set(_task.Id, _services.Options.Time.GetUtcNow());
                 await (_dependencies.Network?.WithdrawAsync(ct) ?? Task.CompletedTask);
                 await ShutdownAsync(ct);
-                throw new TaskRejectedException("unhealthy container");
+                throw new TaskRejectedException(TaskErrors.Unhealthy);
             }
 
             // A running task may still be of use, and an upgrade alone restarts nothing. So the user decides when it is replaced.

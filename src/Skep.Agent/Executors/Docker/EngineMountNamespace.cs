@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Net.Sockets;
 using Skep.Linux;
 
@@ -7,22 +6,17 @@ namespace Skep.Agent.Executors.Docker;
 /// <summary>Finds out whether the engine can see files that this node writes. It can if both are in the same mount namespace.</summary>
 internal static class EngineMountNamespace
 {
-    private const int SolSocket = 1;
-    private const int SoPeerCred = 17;
-
     /// <summary>The reason if it cannot; null if it can.</summary>
     public static async Task<string?> WhyNotSharedAsync(string socketPath, CancellationToken ct)
     {
         try
         {
             using Socket socket = await UnixSocket.ConnectAsync(socketPath, ct);
-            byte[] credentials = new byte[12];
-            if (socket.GetRawSocketOption(SolSocket, SoPeerCred, credentials) < sizeof(int))
+            if (UnixSocket.PeerOf(socket) is not { ProcessId: var pid })
             {
                 return "the kernel does not report which process owns the engine's socket";
             }
 
-            int pid = BinaryPrimitives.ReadInt32LittleEndian(credentials);
             if (pid <= 0)
             {
                 return "the engine is in a PID namespace that this node cannot see";

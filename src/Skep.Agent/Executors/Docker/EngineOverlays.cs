@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using Microsoft.Extensions.Logging;
+using Skep.Api;
 using Skep.Networking.Model;
 
 namespace Skep.Agent.Executors.Docker;
@@ -143,8 +144,8 @@ internal sealed class EngineOverlays(EngineClient engine, string stateDirectory,
             node.RemoveBridge(network);
             throw new TaskRejectedException(
                 message.Contains("iptables", StringComparison.Ordinal)
-                    ? $"network {network.Name}: the engine's firewall rules are missing, such as after `nft flush ruleset`; restart the "
-                        + $"engine on this node ({e.Message})"
+                    ? $"network {network.Name}: the engine's firewall rules are missing, such as after `nft flush ruleset`; "
+                        + $"{TaskErrors.RestartEngine} on this node ({e.Message})"
                     : message,
                 e);
         }

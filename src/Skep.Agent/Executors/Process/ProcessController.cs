@@ -194,7 +194,7 @@ internal sealed class ProcessController : IController, IExecController, IReachab
     };
 
     private static string Cause(TaskReport end) =>
-        end.OomKilled ? "out of memory: it exceeded its memory limit"
+        end.OomKilled ? $"{TaskErrors.OutOfMemory}: it exceeded its memory limit"
         : end.Error.Length > 0 ? end.Error
         : end.Signal > 0 ? $"killed by {Signals.NameOf(end.Signal)}"
         : "";

@@ -3,7 +3,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Channels;
 using Skep.Linux;
-using Skep.Manager.Sites.Routers;
+using Skep.Manager.Routing.Routers;
 using Skep.Router;
 using Skep.V1;
 
@@ -26,12 +26,9 @@ internal sealed class RouterSession(
     private const int MaxQueuedMessages = 64;
 
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan NextSessionDelay = TimeSpan.FromMilliseconds(200);
 
     private volatile bool _isConnected;
-    private bool _hasWorked;
     private bool _needsNotice = true;
     private string _logged = "";
 
@@ -58,55 +55,43 @@ internal sealed class RouterSession(
 
     private async Task KeepWatchingAsync(CancellationToken ct)
     {
-        SessionChannel? previous = null;
-        for (int failures = 1; ; failures++)
+        var watching = new ReconnectingCall("the router's table", time, random, logger) { OnFailure = Report };
+        while (true)
         {
             SessionChannel session = await sessions.CurrentAsync(ct);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, session.Ended);
-            long began = time.GetTimestamp();
-            _hasWorked = false;
-            Exception error = await WatchAsync(session.Calls, either.Token);
-            ct.ThrowIfCancellationRequested();
-
-            // The session outlasts elections, and each of them ends a stream that worked.
-            failures = session != previous || (_hasWorked && error is RpcException) || time.GetElapsedTime(began) >= StableAfter
-                ? 1
-                : failures;
-            previous = session;
-
-            // A new session may have another leader, so it ends the delay. A session that has ended is offered for a moment longer.
-            TimeSpan delay = Handle(error, session.Ended.IsCancellationRequested ? 1 : failures);
-            await (session.Ended.IsCancellationRequested ? Task.Delay(FirstDelay, time, ct) : Task.Delay(delay, time, either.Token))
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            ct.ThrowIfCancellationRequested();
+            try
+            {
+                await watching.RunAsync(served => WatchAsync(session.Calls, served, either.Token), either.Token);
+            }
+            catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+            {
+                // A session that has ended is offered for a moment longer.
+                await Task.Delay(NextSessionDelay, time, ct);
+            }
         }
     }
 
-    // Returns the delay before the next call.
-    private TimeSpan Handle(Exception error, int failures)
+    private TimeSpan? Report(CallFailure failure)
     {
-        switch (error)
+        switch (failure)
         {
-            case RpcException e when RouterPermission.IsDenial(e):
+            case { Error: RpcException e } when RouterPermission.IsDenial(e):
                 Revoke(e.Status.Detail);
                 return DeniedDelay;
-
-            // Only gRPC for Go words it like this.
-            case RpcException { StatusCode: StatusCode.Unimplemented } e
-                when e.Status.Detail.StartsWith("unknown service ", StringComparison.Ordinal):
+            case { Support: ManagerSupport.DockerManagers }:
                 LogFailure("this cluster's managers are Docker Engines, and HTTP routing needs Skep managers");
-                return Timeout.InfiniteTimeSpan;
-            case RpcException { StatusCode: StatusCode.Unimplemented or StatusCode.PermissionDenied } e:
+                break;
+            case { Support: ManagerSupport.EarlierManagers, Error: RpcException e }:
                 LogFailure($"a manager does not serve routers ({e.Status.Detail}); upgrade all managers");
-                return MaxDelay;
-            default:
-                // A single failure usually means that the session is ending, which has its own message.
-                if (failures > 1)
-                {
-                    LogFailure(error is RpcException rpc ? $"{rpc.StatusCode}: {rpc.Status.Detail}" : error.Message);
-                }
-                return Backoff.After(failures, FirstDelay, MaxDelay) * ((1 + random.NextDouble()) / 2);
+                break;
+
+            // A single failure usually means that the session is ending, which has its own message.
+            case { Count: > 1 }:
+                LogFailure(failure.Reason);
+                break;
         }
+        return null;
     }
 
     private void Revoke(string reason)
@@ -133,8 +118,7 @@ internal sealed class RouterSession(
         return isNews;
     }
 
-    // Returns the error that ended the call.
-    private async Task<Exception> WatchAsync(CallInvoker calls, CancellationToken ct)
+    private async Task WatchAsync(CallInvoker calls, Action served, CancellationToken ct)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var outbox = Channel.CreateBounded<RouterMessage>(MaxQueuedMessages);
@@ -145,13 +129,8 @@ internal sealed class RouterSession(
                 new Routers.RoutersClient(calls).Watch(cancellationToken: ending.Token);
             parts.Add(ReportAsync(outbox.Writer, ending.Token));
             parts.Add(SendAsync(outbox.Reader, call.RequestStream, ending.Token));
-            parts.Add(ReceiveAsync(call.ResponseStream, outbox.Writer, ending.Token));
+            parts.Add(ReceiveAsync(call.ResponseStream, outbox.Writer, served, ending.Token));
             await await Task.WhenAny(parts);
-            return new IOException("the manager ended the call");
-        }
-        catch (Exception e)
-        {
-            return e;
         }
         finally
         {
@@ -161,7 +140,8 @@ internal sealed class RouterSession(
         }
     }
 
-    private async Task ReceiveAsync(IAsyncStreamReader<RouterUpdate> updates, ChannelWriter<RouterMessage> outbox, CancellationToken ct)
+    private async Task ReceiveAsync(
+        IAsyncStreamReader<RouterUpdate> updates, ChannelWriter<RouterMessage> outbox, Action served, CancellationToken ct)
     {
         var assembly = new UpdateAssembly();
         while (await updates.MoveNext(ct))
@@ -175,7 +155,8 @@ internal sealed class RouterSession(
             {
                 RouterLog.Connected(logger, feed.CertificateCount);
             }
-            (_isConnected, _hasWorked, _needsNotice, _logged) = (true, true, false, "");
+            (_isConnected, _needsNotice, _logged) = (true, false, "");
+            served();
             await outbox.WriteAsync(new() { AppliedSequence = update.Sequence }, ct);
             foreach (string taskId in update.DrainTaskIds)
             {

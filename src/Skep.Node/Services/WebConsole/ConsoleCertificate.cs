@@ -1,8 +1,8 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Skep.Manager.Sites;
-using Skep.Manager.Sites.Certificates;
+using Skep.Manager.Routing;
+using Skep.Manager.Routing.Certificates;
 using Skep.Store;
 
 namespace Skep.Node.Services.WebConsole;

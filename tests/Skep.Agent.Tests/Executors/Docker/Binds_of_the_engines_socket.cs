@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Agent.Executors;
 using Skep.Agent.Executors.Docker;
+using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Labels;
 

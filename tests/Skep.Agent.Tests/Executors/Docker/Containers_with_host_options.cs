@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Docker.Swarmkit.V1;
 using Skep.Agent.Executors;
+using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using static Skep.Agent.Tests.Executors.Docker.DockerRun;

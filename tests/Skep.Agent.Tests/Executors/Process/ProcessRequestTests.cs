@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Agent.Executors;
 using Skep.Agent.Executors.Process;
+using Skep.Api;
 using Skep.Specs.Labels;
 using Skep.Supervisor.Protocol;
 using Skep.V1;

@@ -2,7 +2,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Skep.Manager.Control;
-using Skep.Manager.Moves;
+using Skep.Manager.Drains;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.V1;

@@ -6,6 +6,7 @@ using Skep.Api;
 using Skep.Manager.Connections;
 using Skep.Manager.Loops;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Pins;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Volumes;
 using Skep.Scheduling;

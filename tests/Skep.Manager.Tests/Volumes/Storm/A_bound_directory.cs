@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Tests.Stacks;
 using Skep.Specs;
 using Skep.Specs.Labels;

@@ -1,0 +1,55 @@
+using TaskStatus = Docker.Swarmkit.V1.TaskStatus;
+
+namespace Skep.Api;
+
+/// <summary>Writes and reads the texts in a task's status. Docker Engines write them too, and have no field for a cause.</summary>
+public static class TaskErrors
+{
+    /// <summary>The cause of an exit that the kernel forced for lack of memory.</summary>
+    public const string OutOfMemory = "out of memory";
+
+    public const string Unhealthy = "unhealthy container";
+
+    /// <summary>The message of a task that the leader ended because its node no longer meets its constraints.</summary>
+    public const string RejectedByEnforcer = "task rejected by constraint enforcer";
+
+    /// <summary>The advice in an error that only a restart of the container engine mends.</summary>
+    public const string RestartEngine = "restart the engine";
+
+    private const string ExitPrefix = "task: non-zero exit";
+
+    // Texts in errors of engines and registries about images that cannot be pulled.
+    private static readonly string[] ImageErrors =
+    [
+        "no such image",
+        "pull access denied",
+        "manifest unknown",
+        "manifest for",
+        "repository does not exist",
+        "image not found",
+        "pulling image",
+        "pull image",
+        "unauthorized: authentication required", "not found: manifest", "invalid reference format",
+    ];
+
+    public static string Exit(int code, string? cause = null) =>
+        string.IsNullOrEmpty(cause) ? $"{ExitPrefix} ({code})" : $"{ExitPrefix} ({code}): {cause}";
+
+    public static bool IsOutOfMemory(string error) => IsExit(error) && error.Contains($"): {OutOfMemory}", StringComparison.Ordinal);
+
+    public static bool IsUnhealthy(string error) => error.Contains(Unhealthy, StringComparison.Ordinal);
+
+    public static bool IsRejectedByEnforcer(TaskStatus? status) => status?.Message == RejectedByEnforcer;
+
+    // If an engine cannot start the task, it fails in the state STARTING. A program that has already ended has an exit code, and one that
+    // was found unhealthy has run.
+    public static bool NeverStarted(TaskStatus status) => status.Message == "starting" && !IsExit(status.Err) && !IsUnhealthy(status.Err);
+
+    public static bool IsAboutImage(string text) => ImageErrors.Any(w => text.Contains(w, StringComparison.OrdinalIgnoreCase));
+
+    public static bool NeedsEngineRestart(string error) => error.Contains(RestartEngine, StringComparison.Ordinal);
+
+    public static bool IsDiskFull(string error) => error.Contains("no space left on device", StringComparison.OrdinalIgnoreCase);
+
+    private static bool IsExit(string error) => error.StartsWith(ExitPrefix, StringComparison.Ordinal);
+}

@@ -1,0 +1,403 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
+using Grpc.Core;
+using Skep.Api;
+using Skep.Manager.Images;
+using Skep.Manager.Orchestration;
+using Skep.Manager.Scheduling;
+using Skep.Manager.Why;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.Specs.Stacks;
+using Skep.Specs.Validation;
+using Skep.Store;
+using Skep.V1;
+using Action = Skep.V1.PlannedObject.Types.Action;
+
+namespace Skep.Manager.Stacks;
+
+/// <summary>A plan, with what a Deploy call stores if it has no errors.</summary>
+/// <param name="Previous">The deployment that it replaces, or null.</param>
+/// <param name="Created">The new networks, secrets and configs.</param>
+/// <param name="Specs">The spec that each step applies, by the step's position.</param>
+internal sealed record PlannedDeployment(
+    StackPlan Plan, StoredDeployment Deployment, StoredDeployment? Previous, List<IStoreObject> Created, Dictionary<int, ServiceSpec> Specs)
+{
+    public bool HasErrors => Plan.Errors.Count > 0 || Plan.Objects.Any(static o => o.Plan.Errors.Count > 0);
+}
+
+/// <summary>Plans the deployment of one request. It writes nothing.</summary>
+internal sealed class StackPlanner
+{
+    private static readonly Duration DefaultTimeout = TimeSpan.FromMinutes(15).ToDuration();
+
+    // These bound the size of a stored deployment. Later deployments remove the objects beyond them.
+    private const int MaxRetiredFiles = 2_000;
+    private const int MaxLabels = 50;
+    private const int MaxLabelChars = 300;
+
+    private readonly ClusterStore _store;
+    private readonly WhySnapshot _cluster;
+    private readonly DeployStackRequest _request;
+    private readonly LabelScope _scope;
+    private readonly StackObjects _objects;
+    private readonly ResolvedStack _stack;
+    private readonly DryRun _run;
+    private readonly InheritedVolumes _inherited;
+    private readonly PlannedDeployment _result;
+    private readonly HashSet<(string Kind, string Name)> _names = [];
+    private readonly Dictionary<string, string> _newNames = new(StringComparer.Ordinal);
+    private bool _hasInvalidObjects;
+
+    private StackPlanner(ClusterStore store, SharedFleet fleet, WhySnapshot cluster, DeployStackRequest request, CancellationToken ct)
+    {
+        (_store, _cluster, _request, _scope) = (store, cluster, request, new(request.AnyLabel));
+        string name = request.Stack.Name;
+        (IStoreLists all, StoredDeployment? previous) = store.Read(view => (store.CaptureLists(), StoredDeployments.Find(view, name)));
+        _objects = new(name, StoredDeployments.Objects(all));
+
+        // Admission repeats the pin, and reports its errors.
+        _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())));
+        _run = new(store, fleet, cluster.Now, _scope, ct) { SpecAfter = SpecAfter };
+        _inherited = new(_stack, _scope, new(() => _run.Found.Value.OfCompose(all.List<Node>())));
+        var deployment = new StoredDeployment
+        {
+            Stack = name,
+            Id = Ids.New(),
+            Number = (previous?.Number ?? 0) + 1,
+            StartedAt = cluster.Now.ToTimestamp(),
+            Timeout = request.Timeout ?? DefaultTimeout,
+            AnyLabel = { request.AnyLabel },
+        };
+        _result = new(new() { Fingerprint = _stack.Fingerprint }, deployment, previous, [], []);
+    }
+
+    /// <param name="request">A request that has passed <see cref="StackLimits.Check"/>.</param>
+    public static PlannedDeployment Plan(
+        ClusterStore store, SharedFleet fleet, WhySnapshot cluster, DeployStackRequest request, CancellationToken ct)
+    {
+        var planner = new StackPlanner(store, fleet, cluster, request, ct);
+        planner.CheckRequest();
+        planner.PlanObjects();
+        planner.PlanServices();
+        planner.PlanRemovals();
+        return planner._result;
+    }
+
+    private ServiceSpec? SpecAfter(Service service) => _stack.Services.FirstOrDefault(s => s.Stored?.Id == service.Id)?.Spec
+        ?? (_request.Prune && _stack.UndeclaredServices.Any(s => s.Id == service.Id) ? null : service.Spec);
+
+    private void CheckRequest()
+    {
+        var errors = new SpecErrors();
+        string name = _request.Stack.Name;
+        errors.AddIf(
+            name.Length is 0 or > 63 || !char.IsAsciiLetterOrDigit(name[0])
+                || !name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'),
+            "name",
+            $"invalid stack name {UserText.Quote(UserText.Short(name))}: expected 1 to 63 letters, digits, hyphens, underscores or dots, "
+            + "starting with a letter or digit");
+        errors.AddIf(
+            _request.Timeout is { Seconds: < 1 or > 7 * 24 * 3600 } or { Nanos: < 0 or > 999_999_999 },
+            "timeout",
+            "invalid timeout: expected 1 second to 7 days");
+        errors.AddIf(
+            _stack.Services.Count == 0,
+            "services",
+            "the stack has no services: add one or activate a profile, or remove the stack with swarmctl stack rm");
+        CheckOwnership(errors);
+        WarnAboutEarlierServices();
+        _result.Plan.Errors.Add(errors.All);
+    }
+
+    // Anyone can put a service into a stack whose name is free. Only a role for all its services gets past that.
+    private void WarnAboutEarlierServices()
+    {
+        List<string> names =
+            [.. _stack.UndeclaredServices.Where(s => _scope.Allows(s.Spec.Annotations)).Select(StackObjects.NameOf)];
+        if (_result.Previous is null && !_request.Prune && names.Count > 0)
+        {
+            _result.Plan.Warnings.Add(new SpecProblem { Message = DeploymentText.HasEarlierServices(_objects.Stack, names) });
+        }
+    }
+
+    // Authorization has checked the name too, but another team's first deployment may have been committed since.
+    private void CheckOwnership(SpecErrors errors)
+    {
+        if (!StackOwnership.Admits(_objects.Members, _result.Previous, _request.AnyLabel))
+        {
+            errors.Add("name", StackOwnership.RefusalFor(_objects.Stack), StatusCode.PermissionDenied);
+            return;
+        }
+        if (_result.Previous is not { State: Deployment.Types.State.Running } running)
+        {
+            return;
+        }
+        if (StackOwnership.MayInterrupt(running, _objects.Members, _request.AnyLabel))
+        {
+            _result.Plan.Warnings.Add(
+                new SpecProblem { Message = $"deployment {running.Number} is in progress, and this one replaces it" });
+        }
+        else
+        {
+            errors.Add("name", DeploymentText.BlockedByOthers(_objects.Stack), StatusCode.PermissionDenied);
+        }
+    }
+
+    // Returns whether the name is the stack's to use.
+    private bool CheckIdentity(string kind, Annotations? annotations, IStoreObject? foreign, SpecErrors errors)
+    {
+        const string Field = "annotations.name";
+        string name = UserText.Short(annotations?.Name ?? "");
+        errors.AddIf(
+            StackLabels.StackOf(annotations) != _objects.Stack,
+            "annotations.labels",
+            $"the {kind} must have the label {StackLabels.Namespace}={UserText.Short(_objects.Stack)}");
+        if (!_names.Add((kind, (annotations?.Name ?? "").ToUpperInvariant())))
+        {
+            errors.Add(Field, $"the stack has more than one {kind} named {name}: rename one");
+            return false;
+        }
+        if (foreign is null)
+        {
+            return true;
+        }
+        string owner = !_scope.Allows(StackObjects.AnnotationsOf(foreign)) ? "does not belong to this stack"
+            : StoredDeployments.StackOf(foreign) is { } other ? $"belongs to stack {UserText.Short(other)}"
+            : "belongs to no stack";
+        string fix = foreign is Service ? "remove it, or use another name" : "declare it as external, or use another name";
+        errors.Add(Field, $"{kind} {name} already exists and {owner}: {fix}", StatusCode.AlreadyExists);
+        return false;
+    }
+
+    private void PlanObjects()
+    {
+        foreach (ResolvedObject resolved in _stack.Objects)
+        {
+            (string kind, string name) = (StackObjects.KindOf(resolved.Declared), StackObjects.NameOf(resolved.Declared));
+            SpecErrors errors = DeploymentWriter.Check(resolved.Declared);
+            bool isOwn = CheckIdentity(kind, StackObjects.AnnotationsOf(resolved.Declared), resolved.Foreign, errors);
+
+            // The fingerprint leaves out networks, so this one may be newer than the caller's authorization.
+            errors.AddIf(
+                resolved is { IsNew: false, Used: Network used } && !_scope.Allows(used.Spec.Annotations),
+                "annotations.name",
+                $"network {name} already exists, and you may not operate it",
+                StatusCode.PermissionDenied);
+            SpecPlan plan = resolved.IsNew && isOwn
+                ? _run.Add(name, errors, admission => DeploymentWriter.Create(admission, resolved.Used))
+                : new() { Name = name, Errors = { errors.All } };
+            _hasInvalidObjects |= plan.Errors.Count > 0;
+            Action action = !resolved.IsNew ? Action.None : resolved.Versions.Count == 0 ? Action.Create : Action.Update;
+            if (resolved.IsNew)
+            {
+                _result.Created.Add(resolved.Used);
+                _newNames[resolved.Used.Id] = name;
+            }
+            if (action == Action.Update)
+            {
+                (string from, string to) = (StackObjects.NameOf(resolved.Versions[^1]), StackObjects.NameOf(resolved.Used));
+                plan.Changes.Add(new FieldChange { Field = "annotations.name", From = from, To = to });
+            }
+            else if (resolved is { IsNew: false, Used: Network stored, Declared: Network declared } && plan.Errors.Count == 0
+                && NetworkDifferences.Between(stored.Spec, declared.Spec) is [_, ..] differences)
+            {
+                string fields = string.Join(", ", differences.Take(5).Select(static d => d.Field));
+                plan.Warnings.Add(new SpecProblem
+                {
+                    Message = $"network {name} exists with other settings ({fields}) and stays as it is: to change it, give it another "
+                        + "name, or remove the stack and deploy it again",
+                });
+            }
+            _result.Plan.Objects.Add(new PlannedObject { Kind = kind, Action = action, Plan = plan });
+        }
+    }
+
+    private void PlanServices()
+    {
+        IReadOnlyList<ResolvedService> services = _stack.Services;
+        var graph = new DependencyGraph(services, _request.Stack.InactiveServices);
+        HashSet<string> owed = [.. (_result.Previous?.Steps ?? []).Where(static s => s.OwesRestart).Select(static s => s.ServiceId)];
+        ServiceChange[] changes = [.. services.Select(service => ServiceChange.Of(service, _store, _cluster))];
+        HashSet<int> renewed = graph.Spread(
+            Enumerable.Range(0, services.Count).Where(i => changes[i].HasNewTasks || owed.Contains(services[i].Stored?.Id ?? "-")),
+            i => !changes[i].IsRunningJob && !SkepLabels.Requested(services[i].Spec).IsScheduled);
+        var writers = new VolumeTakeovers(_stack.UndeclaredServices, _objects.All.OfType<Service>(), _cluster);
+        var takeovers = new TakeoverSteps(writers, services, graph, _request.Prune);
+        List<ResolvedService> valid = [];
+        foreach (int index in graph.Order)
+        {
+            (ResolvedService service, ServiceChange change) = (services[index], changes[index]);
+            Action action = change.Action == Action.None && renewed.Contains(index)
+                ? (service.Spec.IsJob() ? Action.Run : Action.Update)
+                : change.Action;
+            if (change.IsForced || (renewed.Contains(index) && !change.HasNewTasks && !service.Spec.IsJob()))
+            {
+                service.Spec.Task?.ForceUpdate += 1;
+            }
+            List<string> dataWarnings = _inherited.Check(service, graph.Errors[index]);
+            SpecPlan plan = PlanService(service, action, graph.Errors[index], isLast: index == graph.Order[^1]);
+            plan.Warnings.Add(dataWarnings.Select(static text => new SpecProblem { Field = "task.container.mounts", Message = text }));
+            plan.ReplacesTasks |= action == Action.Run;
+            _result.Plan.Objects.Add(new PlannedObject { Kind = "service", Action = action, Plan = plan });
+            if (plan.Errors.Count == 0)
+            {
+                valid.Add(service);
+            }
+            if (action != Action.None)
+            {
+                _result.Specs[takeovers.StepOf(index)] = service.Spec;
+            }
+            StoredDependency[] dependencies =
+            [
+                .. graph.DependenciesOf(index).Select(d => new StoredDependency
+                {
+                    Step = (uint)takeovers.StepOf(d.On),
+                    Condition = d.Declared.Condition,
+                    Optional = d.Declared.Optional,
+                    Restart = d.Declared.Restart,
+                }),
+            ];
+            foreach (VolumeTakeover takeover in takeovers.StoppedBefore(index))
+            {
+                PlanStop(takeover, plan, takeovers.StepOf(index), dependencies);
+            }
+            StoredStep step = AddStep(service.Name, action, service.Stored);
+            (step.ReplacesTasks, step.OwesRestart) = (renewed.Contains(index), service.Stored is { } stored && owed.Contains(stored.Id));
+            step.DependsOn.Add(dependencies.Concat(takeovers.StopsAwaitedBy(index)));
+        }
+        StackVolumes.Plan(_store, _run.Found, valid, _result.Plan);
+        _result.Deployment.Labels.Add((valid.FirstOrDefault()?.Spec.Annotations.Labels ?? [])
+            .Where(l => l.Key.Length + l.Value.Length <= MaxLabelChars
+                && valid.TrueForAll(s => s.Spec.Annotations.Labels.GetValueOrDefault(l.Key) == l.Value))
+            .Take(MaxLabels).ToDictionary());
+    }
+
+    // The predecessor runs until nothing else keeps its successor from starting.
+    private void PlanStop(VolumeTakeover takeover, SpecPlan successor, int successorStep, StoredDependency[] dependencies)
+    {
+        _result.Specs[_result.Deployment.Steps.Count] = VolumeTakeovers.Stopped(takeover.Predecessor, successor.Name);
+        StoredStep step = AddStep(takeover.PredecessorName, Action.Update, takeover.Predecessor);
+        step.Takeover = new() { Volume = takeover.Volume, SuccessorStep = (uint)successorStep };
+        step.DependsOn.Add(dependencies.Select(static dependency => new StoredDependency(dependency) { Restart = false }));
+        successor.Warnings.Add(new SpecProblem
+        {
+            Message = $"it takes over {WrittenData.Describe(takeover.Volume)} from {takeover.PredecessorName}, "
+                + "which is stopped before it starts",
+        });
+    }
+
+    private SpecPlan PlanService(ResolvedService service, Action action, SpecErrors errors, bool isLast)
+    {
+        bool isOwn = CheckIdentity("service", service.Spec.Annotations, service.Foreign, errors);
+        int size = service.Spec.CalculateSize();
+        errors.AddIf(
+            size > StackLimits.MaxServiceBytes,
+            "",
+            $"the spec has {size} bytes, and the limit in a stack is {StackLimits.MaxServiceBytes}: move large values into configs",
+            StatusCode.ResourceExhausted);
+        SpecPlan plan = !isOwn ? new() { Name = service.Name, Errors = { ServiceRules.Check(service.Spec).All } }
+            : action == Action.None ? new() { Name = service.Name }
+            : _run.Plan(new() { Spec = service.Spec, ServiceId = service.Stored?.Id ?? "" }, isLast);
+
+        // An object that is missing or invalid has its own error, with the fix.
+        bool hidesReferences = _hasInvalidObjects || service.Missing.Count > 0;
+        SpecProblem[] admission = [.. plan.Errors.Where(e => !(hidesReferences && e.IsMissingReference)).Select(e => WithFix(e, service))];
+        plan.Errors.Clear();
+        plan.Errors.Add(errors.All.Concat(service.Missing).Concat(admission).Take(PlanLimits.MaxProblems));
+        plan.Fit = plan.Errors.Count > 0 ? null : plan.Fit;
+
+        // Users know objects by name, and new ones have no lasting ID yet.
+        FieldChange[] changes = [.. plan.Changes.Where(static c => c.Field.Split('.')[^1] is not ("secret_id" or "config_id"))];
+        foreach (FieldChange change in changes.Where(static c => c.Field.StartsWith("task.networks[", StringComparison.Ordinal)
+            && c.Field.EndsWith("].target", StringComparison.Ordinal)))
+        {
+            (change.From, change.To) = (NetworkName(change.From), NetworkName(change.To));
+        }
+        foreach (FieldChange change in changes)
+        {
+            change.FileKey = FileKeys.Find(change.Field);
+        }
+        plan.Changes.Clear();
+        plan.Changes.Add(changes);
+        return plan;
+    }
+
+    private string NetworkName(string id) => _newNames.GetValueOrDefault(id)
+        ?? (_objects.Find(typeof(Network), id) is Network network && _scope.Allows(network.Spec?.Annotations)
+            ? StackObjects.NameOf(network) : id);
+
+    private SpecProblem WithFix(SpecProblem error, ResolvedService service)
+    {
+        if (service.Stored is { } stored && stored.Spec.ModeCase != service.Spec.ModeCase
+            && error is { Field: "", Code: (uint)StatusCode.Unimplemented })
+        {
+            error.Field = "mode";
+            error.Message = $"the mode cannot change from {ObjectNames.ModeOf(stored.Spec)} to {ObjectNames.ModeOf(service.Spec)}: remove "
+                + $"the service with swarmctl service rm {service.Name} and deploy again, or give it another name";
+        }
+        else if (error.Field.EndsWith(".published_port", StringComparison.Ordinal)
+            && _stack.UndeclaredServices.FirstOrDefault(s => error.Message.Contains(s.Id, StringComparison.Ordinal)) is { } holder)
+        {
+            error.Message += $"; pruning comes last, so remove it first with swarmctl service rm {StackObjects.NameOf(holder)}";
+        }
+        return error;
+    }
+
+    private void PlanRemovals()
+    {
+        if (_request.Prune && _stack.UndeclaredServices.Count > StackLimits.MaxServices)
+        {
+            _result.Plan.Errors.Add(new SpecProblem
+            {
+                Field = "prune",
+                Message = $"{_stack.UndeclaredServices.Count} services would be pruned, and the limit is {StackLimits.MaxServices}: remove "
+                    + "some with swarmctl service rm",
+                Code = (uint)StatusCode.InvalidArgument,
+            });
+        }
+        foreach (Service service in _stack.UndeclaredServices.Where(s => _scope.Allows(s.Spec.Annotations)))
+        {
+            SpecPlan plan = List(service, _request.Prune ? Action.Remove : Action.Keep);
+            if (_request.Prune)
+            {
+                plan.Warnings.Add(_inherited.LeftBy(service).Select(static text => new SpecProblem { Message = text }));
+                AddStep(StackObjects.NameOf(service), Action.Remove, service);
+            }
+        }
+        HashSet<string> wanted = [.. _stack.Objects.Select(static o => o.Used.Id), .. _stack.External.Select(static o => o.Id)];
+        List<string> retired =
+        [
+            .. _stack.Objects.SelectMany(static o => o.Versions).Select(static v => v.Id).Concat(_result.Previous?.RetiredFiles ?? [])
+                .Except(wanted).Take(MaxRetiredFiles),
+        ];
+        _result.Deployment.RetiredFiles.Add(retired);
+        HashSet<string> known = [.. retired];
+        foreach (IStoreObject file in _stack.PrunedFiles.Where(f => !known.Contains(f.Id) && _scope.Allows(StackObjects.AnnotationsOf(f)))
+            .Take(MaxRetiredFiles))
+        {
+            List(file, Action.Remove);
+            _result.Deployment.PrunedFiles.Add(file.Id);
+        }
+
+        SpecPlan List(IStoreObject stored, Action action)
+        {
+            var plan = new SpecPlan { Name = StackObjects.NameOf(stored) };
+            _result.Plan.Objects.Add(new PlannedObject { Kind = StackObjects.KindOf(stored), Action = action, Plan = plan });
+            return plan;
+        }
+    }
+
+    private StoredStep AddStep(string name, Action action, Service? stored)
+    {
+        var step = new StoredStep
+        {
+            Service = name,
+            Action = action,
+            ServiceId = stored?.Id ?? "",
+            SpecVersion = stored is null ? 0 : StackObjects.SpecVersionOf(stored),
+        };
+        _result.Deployment.Steps.Add(step);
+        return step;
+    }
+}

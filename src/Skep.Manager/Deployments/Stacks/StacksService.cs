@@ -1,0 +1,238 @@
+using Docker.Swarmkit.V1;
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Skep.Api;
+using Skep.Manager.Listing;
+using Skep.Manager.Orchestration;
+using Skep.Manager.Pins;
+using Skep.Manager.Scheduling;
+using Skep.Manager.Volumes;
+using Skep.Manager.Why;
+using Skep.Specs.Stacks;
+using Skep.Store;
+using Skep.V1;
+using Contract = Skep.V1.Stacks;
+
+namespace Skep.Manager.Stacks;
+
+/// <summary>Plans, deploys, lists and removes stacks.</summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The semaphores never create a wait handle.")]
+public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExplainer why, TimeProvider time, ILogger logger)
+    : Contract.StacksBase
+{
+    /// <summary>The maximum number of Plan and Deploy calls that run or wait for their turn.</summary>
+    internal const int MaxPlans = 16;
+
+    private static readonly TimeSpan NetworkTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan NetworkInterval = TimeSpan.FromMilliseconds(100);
+
+    // The calls and the loops take turns in changing stacks.
+    private readonly SemaphoreSlim _gate = new(1, 1);
+
+    // Plans are made one at a time. It is taken before the gate, so that the loops do not wait for the queue.
+    private readonly SemaphoreSlim _turn = new(1, 1);
+    private int _plans;
+
+    /// <summary>Has a node pull an image. It does nothing if there are no agents.</summary>
+    internal PullImage PullImage { get; init; } = static (_, _, _, _) => Task.FromResult<string?>(null);
+
+    /// <summary>Has nodes report their volumes. It does nothing if there are no agents.</summary>
+    internal Func<IEnumerable<Node>, CancellationToken, Task> RefreshVolumes { get; init; } = static (_, _) => Task.CompletedTask;
+
+    /// <summary>The state of each stack's latest deployment, for metrics.</summary>
+    public IReadOnlyList<StackBrief> DeploymentStates() => StoredDeployments.States(store);
+
+    public override async Task<StackPlan> Plan(DeployStackRequest request, ServerCallContext context)
+    {
+        StackLimits.Check(request.Stack);
+        await UntilChangedNetworksAreGoneAsync(request.Stack, context.CancellationToken);
+        await AskForUnrecordedVolumesAsync(request.Stack, context.CancellationToken);
+        CancellationToken ct = context.CancellationToken;
+        return await InTurnAsync(() => Task.FromResult(StackPlanner.Plan(store, fleet, why.Digest.Snapshot(), request, ct).Plan), ct);
+    }
+
+    public override async Task<DeployStackResponse> Deploy(DeployStackRequest request, ServerCallContext context)
+    {
+        StackLimits.Check(request.Stack);
+        await UntilChangedNetworksAreGoneAsync(request.Stack, context.CancellationToken);
+        await AskForUnrecordedVolumesAsync(request.Stack, context.CancellationToken);
+        CancellationToken ct = context.CancellationToken;
+        return await InTurnAsync(() => ChangeAsync(() => DeployAsync(request, Principal.Of(context).Author, ct), ct), ct);
+    }
+
+    public override Task<GetStackResponse> Get(GetStackRequest request, ServerCallContext context)
+    {
+        var scope = new LabelScope(request.AnyLabel);
+
+        // The deployment is read first, so that the rows are at least as recent.
+        StoredDeployment? deployment = store.Read(view => StoredDeployments.Find(view, request.Name));
+        deployment = deployment is not null && StackOwnership.IsWithin(deployment, request.AnyLabel) ? deployment : null;
+        List<ServiceDigest> services =
+            why.Digest.Services(s => StoredDeployments.StackOf(s) == request.Name && scope.Allows(s.Spec.Annotations));
+        if (deployment is null && services.Count == 0
+            && !StoredDeployments.MembersByStack(store.CaptureLists())[request.Name].Any(o => scope.Allows(StackObjects.AnnotationsOf(o))))
+        {
+            throw NotFound(request.Name);
+        }
+        WhySnapshot cluster = why.Digest.Snapshot();
+        var explainer = new ServiceExplainer(cluster);
+        return Task.FromResult(new GetStackResponse
+        {
+            Services = { services.OrderBy(static s => s.Name, StringComparer.Ordinal).Select(s => ServiceList.Row(s, explainer)) },
+            Deployment = deployment is null ? null : DeploymentText.Of(deployment, step => StepProgress.Of(step, cluster)),
+            Volumes = { StackVolumes.Declared(request.Name, services.Select(static s => s.Service)) },
+        });
+    }
+
+    public override Task<StackHistory> History(GetStackRequest request, ServerCallContext context)
+    {
+        StackHistory history = store.Read(view => DeploymentHistory.VisibleTo(view, request.Name, request.AnyLabel));
+        return history.Deployments.Count > 0
+            ? Task.FromResult(history)
+            : throw Refusal.NotFound($"stack {UserText.Short(request.Name)} has no recorded deployments");
+    }
+
+    public override Task<ListStacksResponse> List(ListStacksRequest request, ServerCallContext context)
+    {
+        var scope = new LabelScope(request.AnyLabel);
+        IStoreLists all = store.CaptureLists();
+        var deployments = StoredDeployments.Kind.All(all).Select(static d => d.Value)
+            .Where(d => StackOwnership.IsWithin(d, request.AnyLabel)).ToDictionary(static d => d.Stack);
+        ILookup<string?, ServiceDigest> services = why.Digest
+            .Services(s => StoredDeployments.StackOf(s) is not null && scope.Allows(s.Spec.Annotations))
+            .ToLookup(static s => StoredDeployments.StackOf(s.Service));
+        IEnumerable<string> names = StoredDeployments.MembersByStack(all)
+            .Where(members => members.Any(o => scope.Allows(StackObjects.AnnotationsOf(o)))).Select(static members => members.Key)
+            .Union(deployments.Values.Where(static d => d.State == Deployment.Types.State.Running).Select(static d => d.Stack));
+        return Task.FromResult(new ListStacksResponse
+        {
+            Stacks =
+            {
+                names.Order(StringComparer.Ordinal).Select(name => new StackRow
+                {
+                    Name = name,
+                    Services = (uint)services[name].Count(),
+                    ReadyServices = (uint)services[name].Count(static s => s.HasConverged),
+                    Deployment = deployments.TryGetValue(name, out StoredDeployment? stored) ? DeploymentText.Summary(stored) : null,
+                }),
+            },
+        });
+    }
+
+    public override async Task<RemoveStackResponse> Remove(RemoveStackRequest request, ServerCallContext context)
+    {
+        if (request.Name.Length == 0)
+        {
+            throw Refusal.Invalid("stack name must be provided");
+        }
+        RemoveStackResponse response = await ChangeAsync(() => StackRemoval.RunAsync(store, request), context.CancellationToken);
+        string name = UserText.Short(request.Name);
+        StackLog.Removed(logger, name);
+        return response;
+    }
+
+    internal static RpcException NotFound(string stack) => Refusal.NotFound($"stack {UserText.Short(stack)} not found");
+
+    internal Deployer NewDeployer() => new(store, why.Digest, new(store, PullImage), _gate, time, logger);
+
+    internal StackSweeper NewSweeper() => new(store, _gate, time, logger);
+
+    private async Task<DeployStackResponse> DeployAsync(DeployStackRequest request, string author, CancellationToken ct)
+    {
+        // The commit before this call may have resumed it on another component's thread.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        WhySnapshot cluster = why.Digest.Snapshot();
+        PlannedDeployment planned = StackPlanner.Plan(store, fleet, cluster, request, ct);
+        if (request.Fingerprint.Length > 0 && request.Fingerprint != planned.Plan.Fingerprint)
+        {
+            throw new RpcException(new(StatusCode.Aborted, "the stack has changed since the plan was made: plan it again"));
+        }
+        if (planned.HasErrors)
+        {
+            return new() { Plan = planned.Plan };
+        }
+        planned.Deployment.Author = author;
+        await DeploymentWriter.WriteAsync(store, planned);
+        if (planned.Previous is { State: Deployment.Types.State.Running } superseded)
+        {
+            StackLog.Superseded(logger, superseded.Number, superseded.Stack);
+        }
+        StackLog.Started(logger, planned.Deployment.Number, planned.Deployment.Stack);
+        return new() { Plan = planned.Plan, Deployment = DeploymentText.Of(planned.Deployment, step => StepProgress.Of(step, cluster)) };
+    }
+
+    private async Task<T> InTurnAsync<T>(Func<Task<T>> plan, CancellationToken ct)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref _plans) > MaxPlans)
+            {
+                throw new RpcException(new(StatusCode.ResourceExhausted, $"{MaxPlans} stacks are waiting to be planned: try again"));
+            }
+            await _turn.WaitAsync(ct);
+            try
+            {
+                // Handlers run on the sockets' threads, which must not block.
+                return await Task.Run(plan, ct);
+            }
+            finally
+            {
+                _turn.Release();
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _plans);
+        }
+    }
+
+    private async Task<T> ChangeAsync<T>(Func<Task<T>> change, CancellationToken ct)
+    {
+        await _gate.WaitAsync(ct);
+        try
+        {
+            // An empty transaction fails unless this manager leads and has applied what earlier leaders committed.
+            await store.UpdateAsync(static _ => { }, ct);
+            return await change();
+        }
+        catch (StoreException e)
+        {
+            throw Refusal.From(e);
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    // A script may have put data into a volume a moment ago. The nodes that are known to have one of the names come first.
+    private Task AskForUnrecordedVolumesAsync(StackSpec stack, CancellationToken ct)
+    {
+        List<string> names = store.Read(view => StackVolumes.Unrecorded(view, stack));
+        if (names.Count == 0)
+        {
+            return Task.CompletedTask;
+        }
+        IStoreLists all = store.CaptureLists();
+        var found = FoundVolumes.From(all);
+        IEnumerable<Node> nodes = all.List<Node>()
+            .Where(static node => node.Supports(Feature.VolumeIdentities) && !TaskFacts.IsUnreachable(node))
+            .OrderByDescending(node => names.Exists(name => found.On(node.Id, name) is not null));
+        return RefreshVolumes(nodes.Take(NodeVolumes.MaxNodesAsked), ct);
+    }
+
+    // A stack that was just removed gets its networks back if they are declared as before. Otherwise they must go first.
+    private async Task UntilChangedNetworksAreGoneAsync(StackSpec stack, CancellationToken ct)
+    {
+        long started = time.GetTimestamp();
+        while (time.GetElapsedTime(started) < NetworkTimeout && stack.Networks.Any(IsLeavingAndChanged))
+        {
+            await Task.Delay(NetworkInterval, time, ct);
+        }
+
+        bool IsLeavingAndChanged(NetworkSpec declared) => store.Read(view =>
+            view.ByName<Network>(declared.Annotations?.Name ?? "") is { } stored
+            && StoredDeployments.LeavingNetworks.Find(view, stored.Id) is not null
+            && NetworkDifferences.Between(stored.Spec, declared).Count > 0);
+    }
+}

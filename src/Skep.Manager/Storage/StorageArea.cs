@@ -1,0 +1,57 @@
+using Docker.Swarmkit.V1;
+using Microsoft.Extensions.Logging;
+using Skep.Manager.Images;
+using Skep.Manager.VolumeOperations;
+using Skep.Manager.Volumes;
+using Skep.Store;
+
+namespace Skep.Manager;
+
+/// <summary>Local volumes with their moves and backups, and the images that the managers store.</summary>
+public sealed class StorageArea
+{
+    /// <param name="pendingSpecs">The specs that deployments have yet to apply. Their images are in use, too.</param>
+    internal StorageArea(
+        ManagerContext manager,
+        TasksArea tasks,
+        NodesArea nodes,
+        QuorumArea quorum,
+        string imageDirectory,
+        Func<IStoreLists, IEnumerable<ServiceSpec>> pendingSpecs)
+    {
+        (ClusterStore store, TimeProvider time) = (manager.Store, manager.Time);
+
+        NodeVolumes = new(nodes.Broker, time);
+        manager.AddService(new VolumesService(store, NodeVolumes.DeleteAsync, time, manager.Logger<VolumesService>())
+        {
+            InspectOnNode = NodeVolumes.InspectAsync,
+            FindDirectories = NodeVolumes.FindDirectoriesAsync,
+        });
+
+        // An operation without a node backs up the cluster's own state.
+        OpenVolumeSession openVolume = (nodeId, request, ct) => nodeId.Length > 0
+            ? NodeVolumeSession.OpenAsync(nodes.Broker, store, time, nodeId, request, ct)
+            : Task.FromResult<IVolumeSession>(new ClusterStateSession(quorum.Managers.WriteBackupAsync, time));
+        var volumeOperator = new VolumeOperator(store, openVolume, time, manager.Logger<VolumeOperator>());
+        manager.AddService(new VolumeOperationsService(store, tasks.Fleet, volumeOperator, openVolume, time));
+        manager.AddLeaderLoops(volumeOperator);
+        manager.Problems.Add(() => store.Read(view => VolumeProblems.Find(view, time.GetUtcNow())));
+
+        ILogger imageLog = manager.Logger<ImageParts>();
+        var blobs = new BlobStore(new(imageDirectory, time), BlobStore.MeasureDisk, time, imageLog);
+        var peers = new RemoteImagePeers(store, manager.Members, manager.Identity, time);
+        Images = new(store, blobs, peers, new(pendingSpecs), time, imageLog);
+        manager.AddService(Images.ImagesService);
+        manager.AddService(Images.BlobsService);
+        manager.AddService(Images.ReplicasService);
+        manager.AddLoops(Images.Loops);
+        manager.AddLeaderLoops(Images.LeaderLoops);
+        manager.Problems.Add(() => Images.LastProblems);
+        quorum.Promotion.WhyNeeded = async (nodeId, ct) => (await Images.CensusAsync(ct)).WhyNeeded(nodeId);
+    }
+
+    /// <summary>Stores, replicates and serves the cluster's images.</summary>
+    public ImageParts Images { get; }
+
+    internal NodeVolumes NodeVolumes { get; }
+}

@@ -1,0 +1,104 @@
+using Skep.Api;
+using Skep.Manager.Pins;
+using Skep.Manager.Problems;
+using Skep.Store;
+using Skep.V1;
+using State = Skep.V1.VolumeOperation.Types.State;
+
+namespace Skep.Manager.VolumeOperations;
+
+/// <summary>The problems of the data of volumes, and of moves, backups and restores. Pure.</summary>
+internal static class VolumeProblems
+{
+    // Longer than the time between a volume's deletion and that of its record.
+    private static readonly TimeSpan FaultDelay = TimeSpan.FromSeconds(5);
+
+    // A failed operation is shown until one of its kind succeeds, or for this long. A schedule's failure does not expire.
+    private static readonly TimeSpan ShownFor = TimeSpan.FromHours(24);
+
+    public static List<Problem> Find(IStoreView view, DateTimeOffset now)
+    {
+        List<BackupSchedule> schedules = BackupSchedules.WithGaps(view);
+        return [.. OfFaults(view), .. OfHolds(view), .. OfBackups(schedules, now), .. OfFailedOperations(view, schedules, now)];
+    }
+
+    /// <summary>The error of a backup is only in the detail, because it may quote the output of a dump command.</summary>
+    public static IEnumerable<Problem> OfBackups(IEnumerable<BackupSchedule> schedules, DateTimeOffset now) =>
+        from schedule in schedules
+        let detail = Of(schedule, now)
+        where detail is not null
+        let what = schedule switch
+        {
+            { SuspendedBecause.Length: > 0 } => "is suspended",
+            { Error.Length: > 0 } => "failed",
+            _ when schedule.OverdueAt.ToDateTimeOffset() <= now => "is overdue",
+            _ => "is incomplete",
+        }
+        select new Problem(ProblemKinds.Backup, schedule.Volume, ProblemSeverity.Warning, TimeSpan.Zero, () => Text(
+            schedule.Volume,
+            $"The scheduled backup {what}; last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}",
+            schedule.Gap.Length > 0 ? "See the cause in swarmctl cluster status" : "See the cause in swarmctl volume schedules",
+            detail));
+
+    private static ProblemText Text(string volume, string summary, string fix, string detail) =>
+        new(volume, summary, fix, "volumes") { Detail = detail };
+
+    private static IEnumerable<Problem> OfFaults(IStoreView view) =>
+        from found in VolumeFaults.All(view)
+        select new Problem(ProblemKinds.Volume, found.Volume, ProblemSeverity.Critical, FaultDelay, () => Text(
+            found.Volume,
+            $"No task starts, and backups pause, because {found.Fault.Summary}",
+            found.Fault.Advice,
+            $"{found.Fault.Summary}. {found.Fault.Advice}"));
+
+    // An operation that stops tasks has its own limit. After one that has blocked a volume, the services that wait have the incidents.
+    private static IEnumerable<Problem> OfHolds(IStoreView view) =>
+        from record in StoredVolumes.Kind.All(view)
+        let detail = Of(record.Value)
+        where detail is not null
+        select new Problem(ProblemKinds.VolumeOperation, record.Value.Name, ProblemSeverity.Warning, null, () => Text(
+            record.Value.Name, "No task starts on the volume", "See swarmctl volume operations", detail));
+
+    private static IEnumerable<Problem> OfFailedOperations(IStoreView view, List<BackupSchedule> schedules, DateTimeOffset now)
+    {
+        HashSet<(string, string)> named = [.. schedules.Select(static s => (s.Volume, s.Error))];
+        return
+            from ended in StoredOperations.Ended.All(view)
+            where ended.Value.State != State.Canceled
+            group ended.Value by (ended.Value.Kind, ended.Value.Volumes[0]) into same
+            let last = same.MaxBy(static operation => operation.EndedAt)
+            where last.State == State.Failed && now - last.EndedAt.ToDateTimeOffset() < ShownFor
+                && !named.Contains((last.Volumes[0], last.Error))
+            orderby last.EndedAt descending
+            select new Problem(ProblemKinds.VolumeOperation, last.Volumes[0], ProblemSeverity.Warning, TimeSpan.Zero, () => Text(
+                last.Volumes[0],
+                $"The {last.Description} failed",
+                "See the cause in swarmctl volume operations",
+                $"the {last.Description} failed at {last.EndedAt.ToDateTimeOffset():u}: "
+                    + string.Join("; ", last.Warnings.Prepend(last.Error))));
+    }
+
+    private static string? Of(StoredVolume volume) => volume.Hold switch
+    {
+        { OperationId: "" } hold => $"the {hold.Description}, so no task starts on it. See swarmctl volume release --help, or restore it",
+        { Stage: VolumeHold.Types.Stage.Stopped } hold =>
+            $"the {hold.Description} keeps its tasks stopped. To end it: swarmctl volume cancel {volume.Name}",
+        _ => null,
+    };
+
+    /// <summary>Null if the latest backup has succeeded, the next is not overdue, and it has no gap.</summary>
+    public static string? Of(BackupSchedule schedule, DateTimeOffset now)
+    {
+        string? problem = schedule.SuspendedBecause.Length > 0 ? $"is suspended, because {schedule.SuspendedBecause}; check its data"
+            : schedule.Error.Length > 0 ? $"failed: {schedule.Error.TrimEnd('.')}"
+            : schedule.OverdueAt.ToDateTimeOffset() <= now ? "is overdue; see swarmctl volume operations"
+            : null;
+        string command = schedule.Volume == VolumeBackups.Cluster ? "cluster backup --now" : $"volume backup {schedule.Volume}";
+        if (problem is null)
+        {
+            return schedule.Gap.Length > 0 ? $"the backup of {VolumeBackups.Subject(schedule.Volume)} {schedule.Gap}" : null;
+        }
+        return $"the backup of {VolumeBackups.Subject(schedule.Volume)} {problem}. "
+            + $"Last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}. To run it: swarmctl {command}";
+    }
+}

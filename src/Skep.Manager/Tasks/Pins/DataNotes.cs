@@ -1,0 +1,117 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Manager.Orchestration;
+using Skep.Scheduling;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.Pins;
+
+/// <summary>What <c>why</c> and plans say about data that is not in a volume to which the service is pinned. Pure.</summary>
+internal sealed class DataNotes(IStoreView view, Service service)
+{
+    private const int MaxDrainWarnings = 20;
+
+    private string Name => service.Spec.Annotations.Name;
+
+    private string Update => $"swarmctl service update {Name}";
+
+    private string IfCache => $"If it is a cache: {Update} --label-add {SkepLabels.Volumes.Name}={SkepLabels.PerNode}";
+
+    /// <summary>The volumes of the image and the directories that pin the service.</summary>
+    public IEnumerable<Reason> Pins()
+    {
+        foreach (KeptVolume kept in ImageVolumes.Of(service.Spec))
+        {
+            string node = StoredVolumes.Find(view, kept.Name)?.CopyFor(Name)?.NodeName ?? "(none)";
+            yield return new()
+            {
+                Summary = $"it has written to {UserText.Short(kept.Path)}, a volume of its image, and stays on node {node} with it: "
+                    + $"volume {kept.Name}",
+                Mend = IfCache,
+            };
+        }
+        if (HostBinds.NodeOf(service.Spec) is { } nodeId && view.Get<Node>(nodeId) is { } bound)
+        {
+            yield return new() { Summary = $"it stays on node {NodeNames.Of(bound)} with directory {BoundPaths()}", Mend = IfCache };
+        }
+    }
+
+    /// <summary>The data that a new task would not find.</summary>
+    public IEnumerable<Reason> Risks() => UnkeptVolumes().Concat(HiddenVolumes()).Concat(UnpinnedBinds()).Concat(SpreadReplicas());
+
+    /// <summary>Warnings about a node's tasks whose replacements on other nodes would start without their data.</summary>
+    public static IEnumerable<string> OfDrain(IStoreView view, string nodeId)
+    {
+        IEnumerable<string> warnings =
+            from id in view.TasksByNode(nodeId).Where(static t => t.IsWanted() && !t.HasEnded()).Select(static t => t.ServiceId).Distinct()
+            let service = view.Get<Service>(id)
+            where service is not null
+            let notes = new DataNotes(view, service)
+            from risk in notes.UnkeptVolumes().Concat(notes.UnpinnedBinds())
+            select $"service {notes.Name} would restart without its data: {risk.Summary}. {risk.Mend}";
+        return warnings.Order(StringComparer.Ordinal).Take(MaxDrainWarnings);
+    }
+
+    private string BoundPaths() => UserText.List(HostBinds.PathsOf(service.Spec.Task).Select(static path => UserText.Short(path)));
+
+    private IEnumerable<Reason> UnkeptVolumes()
+    {
+        bool canKeep = HostBinds.HasOneWriter(service.Spec) && !ImageVolumeAdoption.StartsFirst(service.Spec);
+        if (canKeep && SkepLabels.Of(service)[SkepLabels.ImageVolumes] == SkepLabels.Keep
+            && ServiceData.MayPin(view, service, SkepLabels.ImageVolumes))
+        {
+            return [];
+        }
+        string keep = canKeep
+            ? $"To keep it: {Update} --force --label-add {SkepLabels.ImageVolumes.Name}={SkepLabels.Keep}"
+            : "To keep new data, mount a named volume there";
+        return ServiceData.UnkeptPaths(view, service).Select(path => new Reason
+        {
+            Summary = $"it writes to {UserText.Short(path)}, a volume of its image that is deleted with each task",
+            Mend = $"{keep}. {IfCache}",
+        });
+    }
+
+    private IEnumerable<Reason> HiddenVolumes() =>
+        from kept in SkepLabels.Of(service).KeptVolumes
+        where service.Spec.Task.Container?.Mounts.Any(mount => mount.Source == kept.Name) == false
+        where ImageVolumes.MountsPath(service.Spec.Task, kept.Path) && StoredVolumes.Find(view, kept.Name) is not null
+        select new Reason
+        {
+            Summary = $"its earlier data from {UserText.Short(kept.Path)} is in volume {kept.Name}, and another mount takes that path",
+            Mend = "To take the data along, restore a backup of that volume into the new one. Then delete it with swarmctl volume rm",
+        };
+
+    private IEnumerable<Reason> UnpinnedBinds()
+    {
+        string nodeId = ServiceData.Of(view, service).UnpinnedNodeId;
+        if (nodeId.Length > 0 && HostBinds.HasOneWriter(service.Spec) && HostBinds.NodeOf(service.Spec) is null
+            && HostBinds.WrittenBy(service.Spec.Task).Any() && service.Spec.Task.Placement is not { Constraints.Count: > 0 })
+        {
+            yield return new()
+            {
+                Summary = $"it writes to directory {BoundPaths()} of its node, but its next task may start on another",
+                Mend = $"To keep it there: {BindAdvice.SetNode(Name, nodeId)}. {IfCache}",
+            };
+        }
+    }
+
+    private IEnumerable<Reason> SpreadReplicas()
+    {
+        IReadOnlyList<string> grouped = SkepLabels.Of(service).GroupedVolumes;
+        List<string> spread =
+            [.. VolumeGroups.SharedWithPinned(service.Spec, view.List<Service>().Select(static s => s.Spec)).Except(grouped)];
+        if (spread.Count > 0)
+        {
+            yield return new()
+            {
+                Summary = $"it shares volume {UserText.List(spread)} with a pinned service, and its replicas on other nodes lack that data",
+                Mend = $"To run them on the volume's node: {Update} --force --label-add {SkepLabels.VolumeGroup.Name}="
+                    + string.Join(',', grouped.Concat(spread)),
+            };
+        }
+    }
+}

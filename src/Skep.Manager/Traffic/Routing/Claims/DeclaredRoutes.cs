@@ -1,0 +1,52 @@
+using System.Runtime.CompilerServices;
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.Specs.Routes;
+using Skep.V1;
+
+namespace Skep.Manager.Routing.Claims;
+
+/// <summary>
+/// The routes in the labels of stored services, without the middlewares of other services: enough for their hosts and paths. Each version
+/// of a service is parsed once, for all readers.
+/// </summary>
+internal static class DeclaredRoutes
+{
+    private static readonly ConditionalWeakTable<Service, Parsed> Cache = [];
+    private static readonly Parsed None = new([], [], []);
+
+    public static IReadOnlyList<DeclaredRoute> Of(Service? service, RoutingSettings settings) => Parse(service, settings).Routes;
+
+    public static IReadOnlySet<Claim> ClaimsOf(Service? service, RoutingSettings settings) => Parse(service, settings).Claims;
+
+    /// <summary>The service's stack; empty if it has none.</summary>
+    public static string StackOf(Service service) => StackLabels.StackOf(service.Spec?.Annotations) ?? "";
+
+    /// <summary>Whether two versions of a service have the same labels in effect.</summary>
+    public static bool AreSame(Service? one, Service? other) =>
+        Equals(one?.Spec?.Annotations, other?.Spec?.Annotations) && LabelLevel.Of(one?.SpecVersion) == LabelLevel.Of(other?.SpecVersion);
+
+    private static Parsed Parse(Service? service, RoutingSettings settings)
+    {
+        if (service is null)
+        {
+            return None;
+        }
+        if (Cache.TryGetValue(service, out Parsed? known) && known.EntryPoints.SequenceEqual(settings.EntryPoints))
+        {
+            return known;
+        }
+        if (!ServiceRoutes.MayHave(service.Spec))
+        {
+            return None;
+        }
+        IReadOnlyList<DeclaredRoute> routes = ServiceRoutes.Of(service, settings.EntryPoints, static _ => null).Routes;
+        var parsed = new Parsed([.. settings.EntryPoints], routes, [.. routes.Select(static r => Claim.Of(r.Route))]);
+        Cache.AddOrUpdate(service, parsed);
+        return parsed;
+    }
+
+    private sealed record Parsed(string[] EntryPoints, IReadOnlyList<DeclaredRoute> Routes, HashSet<Claim> Claims);
+}

@@ -23,7 +23,8 @@ public sealed class EncodingsTests
     [Fact]
     public void Messages_of_nodes_and_updates()
     {
-        Assert.True(NodeMessages.IsHeld(new() { Status = new() { Message = "silent together with most other nodes; it keeps its tasks" } }));
+        Assert.True(NodeMessages.IsHeld(
+            new() { Status = new() { Message = "silent together with most other nodes; it keeps its tasks" } }));
         Assert.True(UpdateMessages.AwaitsPromotion(
             new() { State = UpdateStatus.Types.UpdateState.Paused, Message = "update paused for canaries: they are healthy" }));
         Assert.Equal("too many errors", UpdateMessages.CauseIn("update rolled back: too many errors"));

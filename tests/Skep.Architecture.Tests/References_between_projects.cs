@@ -3,7 +3,7 @@ using System.Xml.Linq;
 
 namespace Skep.Architecture.Tests;
 
-/// <summary>The table in docs/architecture.md says which projects a project may refer to; the project files are held to it.</summary>
+/// <summary>The table in src/README.md says which projects a project may refer to; the project files are held to it.</summary>
 public sealed partial class References_between_projects
 {
     [Fact]
@@ -54,7 +54,7 @@ public sealed partial class References_between_projects
     private static Dictionary<string, HashSet<string>> ReadTable()
     {
         var table = new Dictionary<string, HashSet<string>>();
-        foreach (string line in File.ReadLines(Path.Combine(Repository.Root, "docs", "architecture.md")))
+        foreach (string line in File.ReadLines(Path.Combine(Repository.Root, "src", "README.md")))
         {
             string[] cells = line.Split('|', StringSplitOptions.TrimEntries);
             if (cells.Length == 5 && Quoted().Match(cells[1]) is { Success: true } project && project.Length == cells[1].Length)

@@ -18,8 +18,17 @@ internal static partial class GuideTour
     public static async Task FollowAsync(string page, string setup = "")
     {
         (string Language, string Text)[] fences = await FencesAsync(page);
-        string script = string.Concat(fences.Where(f => f.Language == "bash").Select(f => f.Text + $"echo '{EndOfFence}'\n"));
-        string[] said = (await RunAsync(setup + script)).Split(EndOfFence);
+        AssertOutput(fences, await RunAsync(setup + ScriptOf(fences)));
+    }
+
+    /// <summary>The bash fences, each followed by a mark in the output.</summary>
+    public static string ScriptOf((string Language, string Text)[] fences) =>
+        string.Concat(fences.Where(f => f.Language == "bash").Select(f => f.Text + $"echo '{EndOfFence}'\n"));
+
+    /// <summary>Expects each text fence in the output of the bash fence before it.</summary>
+    public static void AssertOutput((string Language, string Text)[] fences, string output)
+    {
+        string[] said = output.Split(EndOfFence);
         int bash = 0;
         foreach ((string language, string text) in fences)
         {
@@ -28,7 +37,7 @@ internal static partial class GuideTour
             {
                 string expected = string.Join(
                     ".*\n", text.TrimEnd().Split('\n').Select(l => Regex.Escape(l).Replace("…", ".*", StringComparison.Ordinal)));
-                Assert.Matches(new Regex(expected, RegexOptions.Singleline), said[bash - 1]);
+                Assert.True(Regex.IsMatch(said[bash - 1], expected, RegexOptions.Singleline), $"expected:\n{text}in:\n{said[bash - 1]}");
             }
         }
     }

@@ -13,7 +13,7 @@ public static class TaskErrors
     /// <summary>The message of a task that the leader ended because its node no longer meets its constraints.</summary>
     public const string RejectedByEnforcer = "task rejected by constraint enforcer";
 
-    /// <summary>The advice in an error that only a restart of the container engine mends.</summary>
+    /// <summary>The advice in an error that only a restart of the container engine repairs.</summary>
     public const string RestartEngine = "restart the engine";
 
     private const string ExitPrefix = "task: non-zero exit";

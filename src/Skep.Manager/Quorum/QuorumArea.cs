@@ -30,7 +30,10 @@ public sealed class QuorumArea
         manager.AddService(new NodeCertificateService(store, nodes.Signer, Roster, time, manager.Logger<NodeCertificateService>()));
         manager.AddLeaderLoops(Promotion);
         manager.AddLoops(new ServiceGroupMembers(store, _members, groups, time, manager.Logger<ServiceGroupMembers>()));
-        manager.Problems.Add(() => ManagerProblems.OfMembers(Managers.Describe()));
+        manager.Problems
+            .Add(() => ManagerProblems.OfMembers(Managers.Describe()))
+            .Add(() => groups.Open.Where(group => _members.View.IsLeading && group.Members.View.LeaderId == 0)
+                .Select(static group => ManagerProblems.OfLeaderlessGroup(group.Name)));
 
         IEnumerable<MembersView> GroupsWithVoteOf(ulong member)
         {

@@ -82,8 +82,9 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         _parts = new ManagerParts(Store, node.Identity, hostParts, node.Time, node.Logs);
         _parts.Quorum.Managers.ServicesBackup = services.BackUpAsync;
         _leaderMethods = new LeaderMethods(_parts.Nodes, node.Logger<LeaderMethods>());
+        ILogger<UplinkLoop> uplinkLog = node.Logger<UplinkLoop>();
         _uplinkLoop = new UplinkLoop(
-            uplink, Store.Members, node.Identity, _parts.Nodes.Dispatcher, _leaderMethods.InvokeAsync, node.Time, node.Logger<UplinkLoop>());
+            uplink, Store.Members, node.Identity, _parts.Nodes.Dispatcher, _leaderMethods.InvokeAsync, node.Time, uplinkLog);
         _watch = new LeaderWatch(() => Store.Members.View, Store.Members.IsConnected, NameOf, node.Time);
         _leadership = new Leadership(Store.Members, _parts, _watch, CompleteBootstrapAsync, node.Time, node.Logger<Leadership>());
         _gossip = new GossipRelay(Store.Store, new IPEndPoint(remote.Address, GossipRelay.Port), node.Time, node.Logger<GossipRelay>());

@@ -12,12 +12,14 @@ internal static class IncidentMetrics
         AlertsService alerts = manager.Status.Alerts;
         var meter = new Meter(NodeMetrics.MeterName);
         meter.CreateObservableGauge(
-            "skep.incidents.open", () => isLeading() ? alerts.Incidents.Count(static i => i.EndedAt is null) : 0, description: "Incidents");
+            "skep.incidents.open",
+            () => isLeading() ? alerts.Incidents.Count(static i => i.EndedAt is null) : 0,
+            description: "Incidents that have not ended");
         meter.CreateObservableGauge(
             "skep.alerts.failing_receivers",
             () => alerts.Receivers.Count(static r => r.Error.Length > 0),
             description: "Receivers that do not accept their alerts");
-        meter.CreateObservableGauge("skep.problems", CountProblems, description: "What is wrong now");
+        meter.CreateObservableGauge("skep.problems", CountProblems, description: "What is wrong now, by kind and severity");
         return meter;
 
         IEnumerable<Measurement<int>> CountProblems() =>

@@ -9,7 +9,7 @@ namespace Skep.Specs.Validation;
 /// Warns about routes that cannot be served in any cluster. Traefik's labels never cause an error, because they may be meant for a Traefik
 /// that runs as a service.
 /// </summary>
-internal static class RouteWarnings
+public static class RouteWarnings
 {
     private const int MaxWarnings = 5;
     private const string Field = "annotations.labels";
@@ -17,7 +17,10 @@ internal static class RouteWarnings
     // Another service may define a middleware of any name, and it may be the redirect of a router without a service.
     private static readonly SharedMiddleware Elsewhere = new([new HttpMiddleware { RedirectScheme = new() }], null);
 
-    public static IEnumerable<SpecProblem> Of(ServiceSpec spec)
+    public static SpecProblem NotServed(string problem) =>
+        new() { Field = Field, Message = $"Skep's routers will not serve a route in Traefik's labels: {problem}" };
+
+    internal static IEnumerable<SpecProblem> Of(ServiceSpec spec)
     {
         var traefik = TraefikLabels.Of(spec);
         string[] entryPoints = [.. traefik.Routers.Values.SelectMany(static r => r["entrypoints"]?.AsList().Take(1) ?? []).Distinct()];
@@ -30,7 +33,7 @@ internal static class RouteWarnings
         }
         foreach (string problem in problems.Distinct().Take(MaxWarnings))
         {
-            yield return new() { Field = Field, Message = $"Skep's routers will not serve a route in Traefik's labels: {problem}" };
+            yield return NotServed(problem);
         }
 
         var labels = SkepLabels.Requested(spec);

@@ -20,7 +20,7 @@ internal sealed class SavedContexts
 
     public SortedDictionary<string, ManagerAddress> ByName { get; } = new(StringComparer.Ordinal);
 
-    /// <exception cref="UserException">The file is damaged.</exception>
+    /// <exception cref="UserException">The file is corrupt.</exception>
     public static SavedContexts Load(CommandEnvironment environment)
     {
         var saved = new SavedContexts(PathIn(environment));

@@ -35,7 +35,8 @@ internal static class StackRoutes
 
     private static string Describe(RouteRow row)
     {
-        string url = $"{(row.Route.Https ? "https" : "http")}://{(row.Route.Host.Length > 0 ? row.Route.Host : "*")}{row.Route.Path}";
+        bool usesHttps = row.Route.Https && (!row.Route.Http || row is { IsHttpOnly: false, Certificate.Source: not 0 });
+        string url = $"{(usesHttps ? "https" : "http")}://{(row.Route.Host.Length > 0 ? row.Route.Host : "*")}{row.Route.Path}";
         return $"  {OneLine.Of(row.ServiceName)}\t{OneLine.Of(row.Problem.Length > 0 ? $"{url}: {row.Problem}" : url)}";
     }
 

@@ -14,7 +14,8 @@ public sealed class Usage_reports
     [InlineData(StatusCode.Unimplemented, "", 10, 10)]
     [InlineData(StatusCode.PermissionDenied, "", 10, 10)]
     [InlineData(StatusCode.Unimplemented, "unknown service skep.v1.Usage", 3600, 3600)]
-    public async Task Continue_after_a_failure_but_seldom_if_the_manager_lacks_the_call(StatusCode code, string text, double min, double max)
+    public async Task Continue_after_a_failure_but_seldom_if_the_manager_lacks_the_call(
+        StatusCode code, string text, double min, double max)
     {
         var clock = new WatchedClock();
         using var session = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

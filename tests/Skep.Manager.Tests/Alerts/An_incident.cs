@@ -52,13 +52,13 @@ public sealed class An_incident
     }
 
     [Fact]
-    public void Of_a_paused_update_becomes_critical_when_no_task_runs_and_is_due_again()
+    public async Task Of_a_paused_update_becomes_critical_when_no_task_runs_and_is_due_again()
     {
         var c = new RolloutCluster();
         c.Update(Image("missing"));
         Incident paused = Assert.Single(c.Incidents);
         var log = new StoredIncidents(c.Stacks.Store);
-        log.ChangeAsync(paused.Id, static stored => new(stored) { StartDelivered = { "receiver" } }, default).Wait();
+        await log.ChangeAsync(paused.Id, static stored => new(stored) { StartDelivered = { "receiver" } }, default);
 
         c.Manager.FateOf = static _ => Fate.Rejected;
         c.Manager.Running(c.Id).ToList().ForEach(c.Kill);

@@ -57,7 +57,7 @@ public sealed class RestoredClusterTests : IDisposable
     {
         Cluster before = _cluster.Cluster.Clone();
 
-        var restored = RestoreAsNew();
+        RestoredCluster restored = RestoreAsNew();
 
         Assert.NotEqual(before.Id, restored.Cluster.Id);
         Assert.NotEqual(_cluster.Root.Digest, restored.Root.Digest);

@@ -20,7 +20,7 @@ public sealed class A_service_that_responds_with_errors
     [Theory]
     [InlineData(1000, ProblemSeverity.Critical)]
     [InlineData(100, ProblemSeverity.Warning)]
-    public void Fails_its_new_revision_and_its_host_and_alerts_but_keeps_running(int errors, ProblemSeverity severity)
+    public async Task Fails_its_new_revision_and_its_host_and_alerts_but_keeps_running(int errors, ProblemSeverity severity)
     {
         _c.Update(Image("v2"));
         string[] tasks = _c.TaskIds;
@@ -31,7 +31,7 @@ public sealed class A_service_that_responds_with_errors
         string headline = $"{errors / 10}% of requests get a 5xx response";
         Assert.Equal((State.Failed, headline), (_c.Revisions[0].State, _c.Revisions[0].Message));
         Assert.Equal((severity, headline), (Assert.Single(_c.Incidents).Severity, _c.Why.Headline));
-        Assert.False(_c.Stacks.Routes.Explain(new() { Host = "a.test" }, StackCluster.Call).Result.Healthy);
+        Assert.False((await _c.Stacks.Routes.Explain(new() { Host = "a.test" }, StackCluster.Call)).Healthy);
         Assert.Equal(tasks, _c.TaskIds);
 
         _c.Traffic = new();

@@ -48,7 +48,7 @@ public sealed class All_views_of_a_service
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Agree_if_it(string name)
+    public async Task Agree_if_it(string name)
     {
         Situation situation = Situations[name];
         var c = new RolloutCluster();
@@ -61,7 +61,7 @@ public sealed class All_views_of_a_service
 
         bool isWell = situation.Severity is null;
         Assert.Equal(situation.State, Assert.Single(c.Stacks.Get().Services).State);
-        Assert.Equal(isWell, c.Stacks.Why.WhyService(new() { Service = requested.Id }, StackCluster.Call).Result.Service.Converged);
+        Assert.Equal(isWell, (await c.Stacks.Why.WhyService(new() { Service = requested.Id }, StackCluster.Call)).Service.Converged);
         Assert.Equal(situation.Severity, c.Status.Problems.SingleOrDefault(problem => problem.SubjectId == requested.Id)?.Severity);
         Assert.Equal(situation.Severity, c.Incidents.SingleOrDefault(i => i.SubjectId == requested.Id && i.EndedAt is null)?.Severity);
         Assert.Equal(isWell ? Outcome.Converged : Outcome.Failed, waited);

@@ -44,7 +44,8 @@ public sealed class Saved_contexts : IAsyncLifetime
         (await RunAsync("--context", "here", "--socket", _manager.Socket, "node", "ls"))
             .Fails("--socket and --context both name a manager: specify one of them");
         await File.WriteAllTextAsync(FilePath, "{\"current\": 5}", TestContext.Current.CancellationToken);
-        Assert.StartsWith($"Error: cannot read the contexts in {FilePath}", (await RunAsync("node", "ls")).Errors, StringComparison.Ordinal);
+        CommandResult result = await RunAsync("node", "ls");
+        Assert.StartsWith($"Error: cannot read the contexts in {FilePath}", result.Errors, StringComparison.Ordinal);
     }
 
     [Fact]

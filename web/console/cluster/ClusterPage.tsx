@@ -13,7 +13,7 @@ import { Meter } from "../usage/Meter";
 import { useRights } from "../users/permissions";
 import { ClusterMap } from "./ClusterMap";
 import { FirstSteps } from "./FirstSteps";
-import { useOtherTroubles } from "./others";
+import { otherTroubles } from "./others";
 import { Troubles } from "./Troubles";
 
 const TROUBLED = { only_troubled: true, limit: 4 };
@@ -24,9 +24,8 @@ export function ClusterPage() {
   const nodes = useWatch("Lists/Nodes", seesCluster && TROUBLED);
   const managers = useWatch("Managers/Status", seesCluster && {});
   const status = useWatch("Why/ClusterStatus", seesCluster && { only_counts: true });
-  const others = useOtherTroubles(seesCluster, status.response);
   const canStart = useRights().has("OPERATOR") && status.response && !status.response.services;
-  const needed = seesCluster ? [services, nodes, managers, status, ...others.watched] : [services];
+  const needed = seesCluster ? [services, nodes, managers, status] : [services];
   const isReady = needed.every(({ response, error }) => response ?? error);
   const error = needed.find((watched) => watched.error)?.error;
 
@@ -49,7 +48,7 @@ export function ClusterPage() {
             services={services.response}
             nodes={nodes.response}
             managers={managers.response}
-            others={others.troubles}
+            others={otherTroubles(status.response)}
             isComplete={!error}
           />
           {canStart && <FirstSteps />}

@@ -46,15 +46,27 @@ export function SpareCapacity() {
           <button onClick={check}>Check again</button>
         </>
       }
-      rows={result?.nodes}
+      rows={result && rowsOf(result)}
       keyOf={(loss) => loss.node_id}
       empty="All tasks still fit without any one of these nodes."
       columns={[
         ["Node", (loss) => <NodeLink id={loss.node_id} name={loss.node_name} />],
+        ["Also lost", (loss) => <SoleRoles loss={loss} of={result} />],
         ["Tasks left without a node", (loss) => <Stranded loss={loss} />, "wide"],
       ]}
     />
   );
+}
+
+/** The nodes whose tasks would not fit, and those that are the only one of their kind. */
+function rowsOf({ nodes = [], sole_roles: roles = [] }: NodeLossResponse): NodeLoss[] {
+  const all = [...nodes, ...roles.map(({ node_id, node_name }) => ({ node_id, node_name }))];
+  return all.filter((loss, index) => all.findIndex((other) => other.node_id === loss.node_id) === index);
+}
+
+function SoleRoles({ loss, of }: { loss: NodeLoss; of?: NodeLossResponse }) {
+  const roles = of?.sole_roles?.filter((sole) => sole.node_id === loss.node_id).map((sole) => sole.role) ?? [];
+  return roles.length > 0 ? <State tone="warning">the only {roles.join(", ")}</State> : null;
 }
 
 function Stranded({ loss: { tasks = [], stranded_tasks: stranded = 0 } }: { loss: NodeLoss }) {

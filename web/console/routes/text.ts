@@ -10,9 +10,9 @@ const SOURCES = { NONE: "none", ACME: "ACME", SECRET: "secret", PRIVATE_CA: "pri
 export const nameOf = ({ host = ANY_HOST, path = "/" }: HttpRoute = {}): string => host + (path === "/" ? "" : path);
 
 /** The address of a route's site; none if it has no single host. A label cannot make it lead to another host or scheme. */
-export function siteOf({ route: { host = "", path = "/", http, https } = {}, certificate }: RouteRow): string | undefined {
+export function siteOf({ route: { host = "", path = "/", http, https } = {}, certificate, is_http_only }: RouteRow): string | undefined {
   if (!/^[a-z0-9._-]+$/.test(host) || !path.startsWith("/")) return undefined;
-  return `${https && (certificate?.source || !http) ? "https" : "http"}://${host}${path}`;
+  return `${https && ((certificate?.source && !is_http_only) || !http) ? "https" : "http"}://${host}${path}`;
 }
 
 export function certificateText(status: SiteCertificateStatus | undefined, now: number): string {

@@ -81,7 +81,8 @@ internal sealed record CanaryVerdict(CanaryStep Step, string Message, bool IsHea
             : now < since + after ? $"the automatic promotion at {since + after:u}"
             : traffic is not null && (!traffic.IsComplete || now < since + MinTrafficTime) ? "the routers to report errors"
             : null;
-        return new(awaited is null ? CanaryStep.Promote : CanaryStep.Wait, $"{UpdateMessages.CanaryPrefix}healthy, awaiting {awaited}", true);
+        string message = $"{UpdateMessages.CanaryPrefix}healthy, awaiting {awaited}";
+        return new(awaited is null ? CanaryStep.Promote : CanaryStep.Wait, message, true);
     }
 
     // Routers count errors by route, so the canaries have only their share of the requests.

@@ -266,6 +266,7 @@ internal sealed class StackPlanner
             (step.ReplacesTasks, step.OwesRestart) = (renewed.Contains(index), service.Stored is { } stored && owed.Contains(stored.Id));
             step.DependsOn.Add(dependencies.Concat(takeovers.StopsAwaitedBy(index)));
         }
+        _run.Finish();
         StackVolumes.Plan(_store, _run.Found, valid, _result.Plan);
         _result.Deployment.Labels.Add((valid.FirstOrDefault()?.Spec.Annotations.Labels ?? [])
             .Where(l => l.Key.Length + l.Value.Length <= MaxLabelChars

@@ -37,6 +37,10 @@ internal static class ManagerProblems
             "quorum", "", ProblemSeverity.Critical, reports ? QuorumDelay : null, () => new(self.Hostname, summary, fix, "managers"));
     }
 
+    /// <summary>A built-in service's own Raft group has no leader, although the managers have one.</summary>
+    public static Problem OfLeaderlessGroup(string name) => new("consensus", name, ProblemSeverity.Critical, QuorumDelay, () => new(
+        name, "Its Raft group has no leader, so clients cannot write", "Check the managers' logs, disks and network.", "managers"));
+
     /// <summary>The managers that respond, and do not count toward the failures that can be tolerated.</summary>
     public static IEnumerable<Problem> OfMembers(ManagersStatus status) =>
         from member in status.Members

@@ -24,6 +24,7 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
 {
     private readonly WriteTransaction _tx = store.BeginDryRun();
     private readonly PlannedUsage _usage = new();
+    private readonly List<(Service Service, SpecPlan Plan)> _routed = [];
 
     // The IDs of services by published port, so that a plan reads all services once and not once for each spec.
     private Dictionary<uint, List<string>>? _publishers;
@@ -77,6 +78,10 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
         if (admitted is not null)
         {
             NotePorts(admitted);
+            if (RouteReview.Concerns(spec))
+            {
+                _routed.Add((admitted, plan));
+            }
             plan.Warnings.Add(ServiceWarnings.OfInactiveLabels(admitted));
             plan.Warnings.Add(SameDataWarnings.Of(_tx, present.Service?.Spec, admitted));
             plan.Warnings.Add(store.Read(_ => new DataNotes(_tx, admitted).Risks().ToList())
@@ -87,6 +92,20 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
             plan.Fit = fleet.TryRead(static f => f) is null ? null : trial.Run(fleet, _usage, reserves: !isLast);
         }
         return plan;
+    }
+
+    /// <summary>Adds the warnings that depend on all services of the plan.</summary>
+    public void Finish()
+    {
+        RouteReview? review = null;
+        foreach ((Service service, SpecPlan plan) in _routed)
+        {
+            plan.Warnings.Add(store.Read(_ =>
+            {
+                review ??= new(_tx);
+                return review.Review(service).Except(plan.Warnings).ToList();
+            }));
+        }
     }
 
     private static ServiceSpec WithDataLabelsOf(Service? admitted, ServiceSpec spec) =>

@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Pins;
-using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;
@@ -40,7 +39,7 @@ internal sealed class NodeLossTrial(ClusterStore store, WhySnapshot cluster)
     public NodeLossResponse OfEach()
     {
         List<NodeState> busy = [.. cluster.States.Where(static n => n.ActiveTasks > 0 && !LostTasks.IsDown(n.Node))];
-        var response = new NodeLossResponse { TotalNodes = (uint)busy.Count };
+        var response = new NodeLossResponse { TotalNodes = (uint)busy.Count, SoleRoles = { SoleRoles.Find(cluster.Nodes) } };
         foreach (NodeState node in busy.OrderBy(static n => n.FreeMemoryBytes - n.Node.Description?.Resources?.MemoryBytes)
             .ThenBy(static n => NodeNames.Of(n.Node), StringComparer.Ordinal).TakeWhile(_ => _checks < MaxChecks))
         {

@@ -20,12 +20,14 @@ public sealed class PlansService(ClusterStore store, SharedFleet fleet, TimeProv
             throw Refusal.Invalid($"service {UserText.Short(twice.ServiceId)} is in the plan more than once");
         }
         var run = new DryRun(store, fleet, time.GetUtcNow(), new(request.AnyLabel), context.CancellationToken);
-        return Task.FromResult(new PlanResponse
+        var response = new PlanResponse
         {
             Networks = { request.Networks.Select(s => run.Add(s.Annotations, NetworkRules.Check(s), (a, id) => a.CreateNetwork(s, id))) },
             Secrets = { request.Secrets.Select(s => run.Add(s.Annotations, FileRules.Check(s), (a, id) => a.CreateSecret(s, id))) },
             Configs = { request.Configs.Select(s => run.Add(s.Annotations, FileRules.Check(s), (a, id) => a.CreateConfig(s, id))) },
             Services = { request.Services.Select((s, i) => run.Plan(s, isLast: i == request.Services.Count - 1)) },
-        });
+        };
+        run.Finish();
+        return Task.FromResult(response);
     }
 }

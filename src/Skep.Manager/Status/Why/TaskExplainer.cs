@@ -37,6 +37,11 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             AsDesired = IsAsDesired(task) && !IsDisconnected(task, node),
             Lost = LostTasks.IsLost(task, node),
         };
+        if (explanation.Lost)
+        {
+            // Nothing changes a node that is down, so that is when it was marked.
+            explanation.Since = node?.Meta?.UpdatedAt ?? explanation.Since;
+        }
         explanation.Reasons.Add(Reasons(task, node, service));
         return explanation;
     }

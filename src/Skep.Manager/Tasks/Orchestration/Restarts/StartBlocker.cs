@@ -19,10 +19,10 @@ internal abstract record StartBlocker
 
     private static readonly TimeSpan StopMargin = TimeSpan.FromSeconds(10);
 
-    /// <summary>When the answer may change although the store does not; null for never.</summary>
+    /// <summary>When the result may change although the store does not; null for never.</summary>
     public DateTimeOffset? CheckAt { get; init; }
 
-    /// <summary>The part of the answer that depends on the records of volumes.</summary>
+    /// <summary>The part of the decision that depends on the records of volumes.</summary>
     public static StartBlocker? OfVolumes(IStoreView view, SwarmTask task)
     {
         if (VolumeHolds.Of(view, task) is { } hold)

@@ -101,6 +101,7 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
         ServingTasks = (uint)facts.TasksOf(service, route.Port).Count(static t => t.Serving),
         Certificate = facts.CertificateOf(service, route),
         Traffic = trafficOf(service.Id, route.Name),
+        IsHttpOnly = facts.IsHttpOnly,
         Problem = facts.WhyNotServed(service, route, IsVisible) ?? facts.WhyNoRouter ?? TaskProblem(service, route)
             ?? facts.ProblemOf(facts.CertificateOf(service, route)) ?? "",
     };

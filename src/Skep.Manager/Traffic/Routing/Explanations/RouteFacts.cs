@@ -44,6 +44,8 @@ internal sealed class RouteFacts(
     /// <summary>By name.</summary>
     public IReadOnlyList<RouterFacts> Routers => field ??= FindRouters();
 
+    public bool IsHttpOnly => connected.Count > 0 && connected.All(static router => router.Latest.HttpsAddress.Length == 0);
+
     /// <summary>The services that may have routes, by name.</summary>
     public IEnumerable<Service> Services => Index.Services.Values.OrderBy(static s => s.Spec.Annotations.Name, StringComparer.Ordinal);
 

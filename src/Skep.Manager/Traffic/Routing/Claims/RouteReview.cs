@@ -1,0 +1,54 @@
+using System.Globalization;
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Specs.Routes;
+using Skep.Specs.Validation;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.Routing.Claims;
+
+/// <summary>
+/// Warns about the routes and ports that will not work with this cluster's routers. It runs when all services of a plan are
+/// admitted, because one may define a middleware for another. Pure.
+/// </summary>
+internal sealed class RouteReview(IStoreView view)
+{
+    private const int MaxWarnings = 5;
+
+    private readonly Node[] _routers = [.. view.List<Node>().Where(RouterLabel.IsRouter)];
+    private RouteIndex? _index;
+
+    public static bool Concerns(ServiceSpec spec) => ServiceRoutes.MayHave(spec) || spec.Endpoint?.Ports.Count > 0;
+
+    // Without a router of Skep's, the labels are meant for the user's own Traefik.
+    public IEnumerable<SpecProblem> Review(Service service) =>
+        _routers.Length == 0 ? [] : OfRoutes(service).Concat(OfPorts(service)).Take(MaxWarnings);
+
+    private static bool ListensOn(Node router, uint port) => router.Description.Engine.Labels[RouterLabel.OfNode].Split(',')
+        .Any(address => address[(address.LastIndexOf(':') + 1)..] == port.ToString(CultureInfo.InvariantCulture));
+
+    private IEnumerable<SpecProblem> OfRoutes(Service service)
+    {
+        if (!ServiceRoutes.MayHave(service.Spec))
+        {
+            return [];
+        }
+        _index ??= new(view);
+        ServiceRoutes routes = _index.RoutesOf(service.Id);
+        return routes.Problems.Concat(routes.Routes.Select(static declared => declared.Route.Problem))
+            .Where(static problem => problem.Length > 0).Distinct().Select(RouteWarnings.NotServed);
+    }
+
+    private IEnumerable<SpecProblem> OfPorts(Service service) =>
+        from port in service.Spec.Endpoint?.Ports ?? []
+        where port.Protocol == PortConfig.Types.Protocol.Tcp
+        let router = Array.Find(_routers, router => ListensOn(router, port.PublishedPort))
+        where router is not null
+        select new SpecProblem
+        {
+            Field = "endpoint.ports",
+            Message = $"port {port.PublishedPort} will not reach the service on {NodeNames.Of(router)}, where Skep's HTTP router "
+                + "listens on it: give the service a route with the label skep.route, or publish another port",
+        };
+}

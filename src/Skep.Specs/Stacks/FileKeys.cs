@@ -4,10 +4,19 @@ namespace Skep.Specs.Stacks;
 public static class FileKeys
 {
     private const string Container = "task.container.";
+    private const string Labels = "annotations.labels.";
 
     // The first row that is the field, or one of its parents, counts.
     private static readonly (string Field, string Key)[] Rows =
     [
+        (Labels + "skep.privileged", "privileged"),
+        (Labels + "skep.devices", "devices"),
+        (Labels + "skep.security-opt", "security_opt"),
+        (Labels + "skep.ports", "ports"),
+
+        // Skep reads these from `labels` and from `deploy.labels`, and the spec does not say which it was.
+        (Labels + "skep", "label skep"),
+        (Labels + "traefik", "label traefik"),
         ("annotations.labels", "deploy.labels"),
         ("replicated.replicas", "deploy.replicas"),
         ("update", "deploy.update_config"),
@@ -69,7 +78,9 @@ public static class FileKeys
             string rest = field[parent.Length..];
 
             // The names of variables, labels and options are the user's.
-            return key is "environment" or "labels" or "deploy.labels" or "sysctls" or "logging" ? key + rest : key + RenameInner(rest);
+            bool hasOwnFields = key is "ports" or "volumes" or "secrets" or "configs"
+                || key.StartsWith("deploy.resources", StringComparison.Ordinal);
+            return key + (hasOwnFields ? RenameInner(rest) : rest);
         }
         return "";
     }

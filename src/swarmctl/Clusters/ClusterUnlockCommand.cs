@@ -22,6 +22,11 @@ internal static class ClusterUnlockCommand
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {
+        // The key is for one manager, usually this machine's.
+        if (s.Connection.Address.IsSavedChoice)
+        {
+            throw new UserException($"the current context is {s.Connection.Socket}: specify the manager with --context, such as default");
+        }
         string key = await KeyAsync(s, ct);
         if (key.Length == 0)
         {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 
 namespace Swarmctl.Connection;
 
@@ -49,4 +50,8 @@ internal static class GlobalFlags
             },
         },
     };
+
+    /// <summary>The default of a flag that names servers. The variable may be of another cluster than <c>--context</c>.</summary>
+    public static string? ServersIn(string variable, ArgumentResult flag) =>
+        flag.GetResult(Context) is null && Environment.GetEnvironmentVariable(variable) is { Length: > 0 } servers ? servers : null;
 }

@@ -66,12 +66,15 @@ internal static class ServerDiscovery
         SshMachine? via = SshMachine.Parse(socket)?.Machine;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
         timeout.CancelAfter(via is null ? Timeout : SshConnection.LoginTimeout);
+
+        // Nothing tunnels to the machine of a console, so its loopback would be this machine's.
+        bool isFarConsole = ConsoleHandler.IsFor(socket) && !(Uri.TryCreate(socket, UriKind.Absolute, out Uri? url) && url.IsLoopback);
         string reason;
         try
         {
             // Stale addresses are good enough to try.
             using var control = new ControlConnection(manager, stale: static _ => { });
-            string[] addresses = [.. (await ask(control, timeout.Token)).Distinct()];
+            string[] addresses = [.. (await ask(control, timeout.Token)).Where(address => !(isFarConsole && IsLocal(address))).Distinct()];
             if (addresses.Length > 0)
             {
                 return new FoundServers(addresses, via, $" (discovered through {socket})");
@@ -94,7 +97,14 @@ internal static class ServerDiscovery
             reason = timeout.IsCancellationRequested
                 ? "does not respond"
                 : $"returned an error: {(e as RpcException)?.Status.Detail ?? e.Message}";
-            ((CommandEnvironment)flags.InvocationConfiguration).Warn($"trying {fallback}, since {socket} {reason}");
+            if (!isFarConsole)
+            {
+                ((CommandEnvironment)flags.InvocationConfiguration).Warn($"trying {fallback}, since {socket} {reason}");
+            }
+        }
+        if (isFarConsole)
+        {
+            throw new UserException($"{socket} {reason}: specify the cluster's servers with --server");
         }
         return new FoundServers([fallback], via, $" (the default, since {socket} {reason})");
     }

@@ -67,6 +67,12 @@ internal static class ContextCommands
         {
             throw new UserException("--token-file and --ca-file apply only to a console's URL, as in https://HOST:8080");
         }
+
+        // SWARM_TOKEN may be another cluster's.
+        if (isUrl && tokenFile is null)
+        {
+            throw new UserException("a console's URL needs --token-file: save what swarmctl token create prints");
+        }
         saved.ByName[name] = new(isUrl || SshConnection.IsFor(socket) ? socket : SocketPath(socket), tokenFile, caFile);
         Save(run, saved);
         run.Output.WriteLine(name);
@@ -118,7 +124,7 @@ internal static class ContextCommands
 
     private static void WarnOfVariables(CommandRun run)
     {
-        string[] variables = [GlobalFlags.SocketVariable, ManagerAddress.ContextVariable];
+        string[] variables = [GlobalFlags.SocketVariable, ManagerAddress.ContextVariable, "SWARM_STREAMS", "SWARM_COORDINATION"];
         if (Array.Find(variables, name => run.Around.Variable(name) is { Length: > 0 }) is { } set)
         {
             run.Around.Warn($"{set} is set, and overrides the current context");

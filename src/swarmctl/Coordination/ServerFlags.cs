@@ -15,7 +15,7 @@ internal static class ServerFlags
     public static readonly Option<string> Server = new("--server")
     {
         Description = $"Servers, host:port[,host:port][/chroot] (default: $SWARM_COORDINATION, discovered from the cluster, or {Default})",
-        DefaultValueFactory = static _ => Environment.GetEnvironmentVariable("SWARM_COORDINATION") is { Length: > 0 } given ? given : null!,
+        DefaultValueFactory = static flag => GlobalFlags.ServersIn("SWARM_COORDINATION", flag)!,
         HelpName = "string",
     };
 

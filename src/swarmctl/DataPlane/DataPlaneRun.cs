@@ -39,6 +39,10 @@ internal sealed class DataPlaneRun(ParseResult flags, Client client)
 
     private static async Task<int> RunAsync(ParseResult parsed, Func<DataPlaneRun, CancellationToken, Task> run, CancellationToken ct)
     {
+        if (parsed.GetResult(GlobalFlags.Context) is not null)
+        {
+            throw new UserException("a context names a manager, not a data plane: specify its socket with --socket");
+        }
         string socket = SocketOf(parsed);
         using var connection = new ControlConnection(socket, ((CommandEnvironment)parsed.InvocationConfiguration).WarnOfStale);
         try

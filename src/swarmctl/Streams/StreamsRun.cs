@@ -20,7 +20,7 @@ internal sealed class StreamsRun(ParseResult flags) : CommandRun(flags, (Command
     private static readonly Option<string> Server = new("--server")
     {
         Description = $"Bootstrap servers, host:port[,host:port] (default: $SWARM_STREAMS, discovered from the cluster, or {Default})",
-        DefaultValueFactory = static _ => Environment.GetEnvironmentVariable("SWARM_STREAMS") is { Length: > 0 } given ? given : null!,
+        DefaultValueFactory = static flag => GlobalFlags.ServersIn("SWARM_STREAMS", flag)!,
         HelpName = "string",
     };
 

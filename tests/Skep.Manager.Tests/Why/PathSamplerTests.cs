@@ -14,6 +14,7 @@ public sealed class PathSamplerTests
     private readonly Func<CancellationToken, Task> _step;
     private Func<PlacedTask, Outcome?> _outcomeAt = static _ => Outcome.Refused;
     private int _probes;
+    private string? _deadNode;
 
     public PathSamplerTests()
     {
@@ -62,6 +63,16 @@ public sealed class PathSamplerTests
     }
 
     [Fact]
+    public async Task A_node_that_has_died_and_is_not_yet_down_is_none()
+    {
+        (_deadNode, _outcomeAt) = ("n2", static to => to.Node.Id == "n2" ? Outcome.TimedOut : Outcome.Refused);
+
+        await RunAsync(rounds: 10);
+
+        Assert.Empty(_sampler.FindProblems());
+    }
+
+    [Fact]
     public async Task The_probes_of_a_round_are_bounded_if_all_fail_and_end_with_their_tasks()
     {
         _outcomeAt = static _ => Outcome.Unreachable;
@@ -79,6 +90,10 @@ public sealed class PathSamplerTests
 
     private Task<Outcome?> ProbeAsync(PlacedTask from, PlacedTask to, CancellationToken ct)
     {
+        if (from.Node.Id == _deadNode || from == to)
+        {
+            return Task.FromResult<Outcome?>(from.Node.Id == _deadNode ? null : Outcome.Refused);
+        }
         Assert.NotEqual(from.Node.Id, to.Node.Id);
         _probes++;
         return Task.FromResult(_outcomeAt(to));

@@ -43,6 +43,9 @@ public sealed class Saved_contexts : IAsyncLifetime
         (await RunAsync("--context", "hree", "node", "ls")).Fails("context \"hree\" not found: see swarmctl context ls");
         (await RunAsync("--context", "here", "--socket", _manager.Socket, "node", "ls"))
             .Fails("--socket and --context both name a manager: specify one of them");
+        Assert.EndsWith("with --context, such as default\n", (await RunAsync("cluster", "unlock")).Errors, StringComparison.Ordinal);
+        (await RunAsync("--context", "here", "dataplane", "stats"))
+            .Fails("a context names a manager, not a data plane: specify its socket with --socket");
         await File.WriteAllTextAsync(FilePath, "{\"current\": 5}", TestContext.Current.CancellationToken);
         CommandResult result = await RunAsync("node", "ls");
         Assert.StartsWith($"Error: cannot read the contexts in {FilePath}", result.Errors, StringComparison.Ordinal);
@@ -71,6 +74,7 @@ public sealed class Saved_contexts : IAsyncLifetime
     [InlineData("a/b /a.sock", "invalid name \"a/b\": expected up to 64 letters, digits, - _ or .")]
     [InlineData("a tcp://b:1", "invalid address \"tcp://b:1\": expected a path, ssh://user@host or https://HOST:8080")]
     [InlineData("a https://b --token-file /missing", "--token-file: /missing does not exist")]
+    [InlineData("a https://b", "a console's URL needs --token-file: save what swarmctl token create prints")]
     [InlineData("a", "expected: swarmctl context create NAME ADDRESS")]
     public async Task Refuse_what_could_not_work(string arguments, string error) =>
         (await RunAsync(["context", "create", .. arguments.Split(' ')])).Fails(error);

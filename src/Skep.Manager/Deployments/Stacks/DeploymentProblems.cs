@@ -1,8 +1,10 @@
+using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Problems;
 using Skep.Manager.Why;
 using Skep.Store;
 using Skep.V1;
+using RowState = Skep.V1.ServiceRow.Types.State;
 
 namespace Skep.Manager.Stacks;
 
@@ -35,7 +37,13 @@ internal static class DeploymentProblems
         }
         WhySnapshot cluster = digest.Snapshot();
         return deployment.Steps.Where(static step => step.State == DeploymentStep.Types.State.Failed)
-            .All(step => cluster.Service(step.ServiceId) is { } service && cluster.RevisionsOf(service).All.Any(IsRepair));
+            .All(step => cluster.Service(step.ServiceId) is { } service && (HasRecovered(service) || WasRepaired(service)));
+
+        bool HasRecovered(Service service) => cluster.RevisionsOf(service).RollbackCause is null
+            && cluster.HealthOf(service) is { IsReady: true, State: not (RowState.Failing or RowState.Unstable) };
+
+        // A later fault of the service does not bring the problem back.
+        bool WasRepaired(Service service) => cluster.RevisionsOf(service).All.Any(IsRepair);
 
         bool IsRepair(Revision revision) => revision.State == Revision.Types.State.Healthy && revision.HealthyAt > deployment.EndedAt
             && revision.Author != ChangeAuthor.AutomaticRollback.Name;

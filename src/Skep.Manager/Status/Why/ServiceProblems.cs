@@ -3,6 +3,7 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Problems;
+using Skep.Scheduling;
 using Skep.Specs;
 using Skep.V1;
 using RowState = Skep.V1.ServiceRow.Types.State;
@@ -54,6 +55,7 @@ internal static class ServiceProblems
             // The incident of the node that is down names this service.
             _ when service.Count.LostTasks > 0 && WantedTasks(service, cluster).Any(cluster.IsLost) => (severity, null),
             RowState.Waiting => (severity, FailingDelay),
+            _ when WantedTasks(service, cluster).Any(task => WaitsForPerson(task, cluster)) => (severity, FailingDelay),
             _ when service.Service.Spec.IsJob() => (ProblemSeverity.NoSeverity, null),
             _ when HasLongDowntime(service, cluster) => (ProblemSeverity.Critical, TimeSpan.Zero),
             _ when cluster.TasksOf(service.Service.Id).Any(task => IsOverdue(task, cluster)) => (severity, TimeSpan.Zero),
@@ -71,6 +73,10 @@ internal static class ServiceProblems
 
     private static bool IsInOperation(SwarmTask task, WhySnapshot cluster) =>
         cluster.BlockerOf(task) is StartBlocker.Held { Hold.OperationId.Length: > 0 };
+
+    // A hold without an operation ends only when someone restores or releases the volume.
+    private static bool WaitsForPerson(SwarmTask task, WhySnapshot cluster) =>
+        LocalVolumes.MountsAny(task.Spec) && cluster.BlockerOf(task) is StartBlocker.Held { Hold.OperationId: "" };
 
     // Since the last change of a task that has ended or is stopping. A successor may have waited long beside its running predecessor.
     private static TimeSpan DownFor(ServiceDigest service, WhySnapshot cluster) => cluster.Now - cluster.TasksOf(service.Service.Id)

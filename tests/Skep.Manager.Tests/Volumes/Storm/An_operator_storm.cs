@@ -34,6 +34,7 @@ public sealed class An_operator_storm : AgentCluster
 
     [Theory]
     [MemberData(nameof(AllSeeds))]
+    [InlineData(78644508)] // restores a cluster backup that was taken during a move
     public Task Loses_no_write_and_gives_no_directory_a_second_writer(int seed) => RunAsync(() => Storm(seed));
 
     [Theory]

@@ -39,9 +39,8 @@ internal sealed class PathSampler(
     }
 
     public IEnumerable<Problem> FindProblems() =>
-        from failing in _failing.Values
-        where failing.Failures >= FailuresToReport
-        let path = failing.Path
+        from path in _failing.Values.Where(static failing => failing.Failures >= FailuresToReport).Select(static failing => failing.Path)
+            .DistinctBy(static path => (path.From.Node.Id, path.To.Node.Id))
         let text = new ProblemText(
             $"{path.From.NodeName} to {path.To.NodeName}",
             $"Task {path.From.Name} cannot reach task {path.To.Name} on network {path.Network}",
@@ -82,11 +81,14 @@ internal sealed class PathSampler(
         {
             _failing.TryRemove(path.Key, out _);
         }
-        else if (outcome is not null)
+        else if (outcome is not null && await RespondsAsync(path.To, ct))
         {
             _failing[path.Key] = (path, _failing.GetValueOrDefault(path.Key).Failures + 1);
         }
     }
+
+    // A node that has died is not marked down at once, and the network is not to blame for it.
+    private async Task<bool> RespondsAsync(PlacedTask target, CancellationToken ct) => await probe(target, target, ct) is not null;
 
     // It reads the tasks of a few services only, however many there are.
     private IEnumerable<TaskPath> ChoosePaths()

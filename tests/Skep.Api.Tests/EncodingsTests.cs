@@ -16,6 +16,10 @@ public sealed class EncodingsTests
         Assert.True(TaskErrors.NeverStarted(new() { Message = "starting", Err = "starting container failed: no such file" }));
         Assert.True(TaskErrors.IsRejectedByEnforcer(new() { Message = "task rejected by constraint enforcer" }));
         Assert.True(TaskErrors.NeedsEngineRestart("the engine's firewall rules are missing; restart the engine on this node"));
+
+        const string Exited = "the engine at /run/docker.sock is not responding: refused; the container's process has exited";
+        Assert.True(TaskErrors.IsEngineUnresponsive(Exited));
+        Assert.False(TaskErrors.IsAlive(new() { State = TaskState.Running, Err = Exited }));
         Assert.True(OwnPortConflict.IsIn("port 4242: it is Skep's own port; publish another port"));
         Assert.True(TaskReplacement.IsAdvisedIn("its container differs. Replace the task: swarmctl service update web --force"));
     }

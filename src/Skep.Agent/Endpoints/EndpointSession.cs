@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Channels;
-using Skep.Linux;
 using Skep.V1;
 using EndpointsClient = Skep.V1.Endpoints.EndpointsClient;
 

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 using Skep.Agent.Channels;
 using Skep.Agent.Executors;
 using Skep.Api;
-using Skep.Identity.Joining;
 using Skep.Specs;
 using Skep.V1;
 

@@ -16,6 +16,10 @@ public static class TaskErrors
     /// <summary>The advice in an error that only a restart of the container engine repairs.</summary>
     public const string RestartEngine = "restart the engine";
 
+    /// <summary>Ends the error of a task that stays RUNNING, because its engine is not there to report the exit.</summary>
+    public const string ProcessExited = "the container's process has exited";
+
+    private const string NotResponding = " is not responding: ";
     private const string ExitPrefix = "task: non-zero exit";
 
     // Texts in errors of engines and registries about images that cannot be pulled.
@@ -34,6 +38,15 @@ public static class TaskErrors
 
     public static string Exit(int code, string? cause = null) =>
         string.IsNullOrEmpty(cause) ? $"{ExitPrefix} ({code})" : $"{ExitPrefix} ({code}): {cause}";
+
+    public static string EngineUnresponsive(string socket, string reason) => $"the engine at {socket}{NotResponding}{reason}";
+
+    public static bool IsEngineUnresponsive(string error) =>
+        error.Contains("the engine at ", StringComparison.Ordinal) && error.Contains(NotResponding, StringComparison.Ordinal);
+
+    /// <summary>Whether a task is RUNNING, and its node does not know better.</summary>
+    public static bool IsAlive(TaskStatus? status) =>
+        status?.State == Docker.Swarmkit.V1.TaskState.Running && !status.Err.EndsWith(ProcessExited, StringComparison.Ordinal);
 
     public static bool IsOutOfMemory(string error) => IsExit(error) && error.Contains($"): {OutOfMemory}", StringComparison.Ordinal);
 

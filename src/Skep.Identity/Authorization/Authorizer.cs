@@ -2,7 +2,6 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Api.Calls;
 using Skep.Identity.Certificates;
-using Skep.Identity.Joining;
 
 namespace Skep.Identity.Authorization;
 

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
-using Skep.Access;
 using Skep.Access.Admission;
 using Skep.Access.Calls;
 using Skep.Api;

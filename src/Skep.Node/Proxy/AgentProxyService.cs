@@ -3,7 +3,6 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Identity.Authorization;
 using Skep.Identity.Certificates;
-using Skep.Identity.Joining;
 using Skep.V1;
 using Method = Skep.V1.ProxiedCall.Types.Method;
 

@@ -10,7 +10,6 @@ using Skep.Linux;
 using Skep.Manager;
 using Skep.Manager.Recovery;
 using Skep.Node.Addresses;
-using Skep.Node.Managers;
 using Skep.Node.StateFiles;
 using Skep.Raft;
 using Skep.Store.Backups;

@@ -128,7 +128,7 @@ public sealed class ProgressView
 
     private bool IsLost(SwarmTask task) => LostTasks.IsLost(task, _nodes.GetValueOrDefault(task.NodeId));
 
-    private bool IsServing(SwarmTask task) => IsWanted(task) && task.Status?.State == TaskState.Running && !IsLost(task);
+    private bool IsServing(SwarmTask task) => IsWanted(task) && TaskErrors.IsAlive(task.Status) && !IsLost(task);
 
     // A slot without further restarts does not count if the service has been scaled down since.
     private List<SlotProgress> WithoutSurplus(List<SlotProgress> slots)

@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Api;
 using static Skep.Specs.TaskTimes;
 using HealthState = Skep.V1.ServiceRow.Types.State;
 
@@ -89,14 +88,18 @@ public sealed class ServiceHealth
             return (HealthState.Unstable, null);
         }
         SlotProgress? failing = FindSlot(SlotState.Restarting, SlotState.Impaired, SlotState.Differs) ?? FindSlot(SlotState.GivenUp);
-        if (failing is not null || _snapshot.FailsRequests)
+        if (failing is not null)
         {
-            return (HealthState.Failing, failing?.Task);
+            return (HealthState.Failing, failing.Task);
         }
         SlotProgress? waiting = FindSlot(SlotState.Unschedulable) ?? FindSlot(SlotState.Lost);
         if (waiting is not null || _snapshot.HasNoEligibleNode)
         {
             return (HealthState.Waiting, waiting?.Task);
+        }
+        if (_snapshot.FailsRequests)
+        {
+            return (HealthState.Failing, null);
         }
         if (service.HasUnfinishedUpdate() || View.Slots.Any(static slot => slot.IsOutdated))
         {

@@ -31,6 +31,7 @@ public static class FileKeys
         ("task.placement", "deploy.placement"),
         ("task.resources.limits", "deploy.resources.limits"),
         ("task.resources.reservations", "deploy.resources.reservations"),
+        (Container + "pidsLimit", "deploy.resources.limits.pids"),
         (Container + "env", "environment"),
         (Container + "command", "entrypoint"),
         (Container + "args", "command"),
@@ -49,7 +50,7 @@ public static class FileKeys
     private static readonly string[] Unchanged =
     [
         "image", "user", "hostname", "labels", "tty", "read_only", "init", "stop_signal", "stop_grace_period", "healthcheck",
-        "secrets", "configs", "sysctls", "ulimits", "pids_limit", "oom_score_adj",
+        "secrets", "configs", "sysctls", "ulimits", "oom_score_adj",
     ];
 
     // Fields inside the rows above.

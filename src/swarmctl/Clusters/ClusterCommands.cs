@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
-using Grpc.Core;
 using Skep.Api;
 using Skep.Specs.Flags;
 using Swarmctl.Connection;

@@ -32,15 +32,18 @@ internal sealed class SavedContexts
         {
             using var json = JsonDocument.Parse(environment.ReadText(saved.FilePath, MaxFileBytes));
             saved.Current = TextOf(json.RootElement, "current") ?? Default;
-            foreach (JsonProperty context in json.RootElement.GetProperty("contexts").EnumerateObject())
+            if (!json.RootElement.TryGetProperty("contexts", out JsonElement contexts))
+            {
+                throw new JsonException("the key contexts is missing");
+            }
+            foreach (JsonProperty context in contexts.EnumerateObject())
             {
                 string socket = TextOf(context.Value, "socket") ?? throw new JsonException($"context {context.Name} has no socket");
                 saved.ByName[context.Name] = new(socket, TextOf(context.Value, "token_file"), TextOf(context.Value, "ca_file"));
             }
             return saved;
         }
-        catch (Exception e) when (
-            e is IOException or UnauthorizedAccessException or JsonException or InvalidOperationException or KeyNotFoundException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or InvalidOperationException)
         {
             throw new UserException($"cannot read the contexts in {saved.FilePath}: {e.Message.TrimEnd('.')}. Correct or delete the file");
         }

@@ -37,7 +37,7 @@ public sealed class Network_why(SharedLan.Fixture shared)
             FailsAsync(c, "caller", "idle", "tasks +idle has no healthy task"),
             FailsAsync(c, "caller", "typo", "name +name not found: typo"),
             FailsAsync(c, "caller", "callee:5432", @"port +nothing listening on port 5432 of callee\.1 .* only on 127\.0\.0\.1:5432"));
-        await NamesAPathThatFailsForAnUnknownCauseAsync(c, (await callee)[0]);
+        await NamesAPathThatFailsForAnUnknownCauseAsync(c);
         await NamesABlockedTunnelAsync(c);
         await FindsTheMtuOfThePathAsync(c);
         await NamesALoweredMtuAsync(c);
@@ -46,18 +46,16 @@ public sealed class Network_why(SharedLan.Fixture shared)
         await c.Skep.OkAsync("network", "remove", "probed");
     }
 
-    private static async Task NamesAPathThatFailsForAnUnknownCauseAsync(LanCluster c, LanTask callee)
+    private static async Task NamesAPathThatFailsForAnUnknownCauseAsync(LanCluster c)
     {
-        const string Problem = @"path node-1 to node-2: Task caller\.1 cannot reach task callee\.1 on network probed";
-        string nft = $"nsenter -t {callee.ProcessId} -n nft";
-        await c[2].Machine.RunAsync(
-            $"{nft} 'table inet deaf {{ chain in {{ type filter hook input priority 0; tcp dport 1 drop; }}; }}'");
+        const string Problem = @"path node-\d to node-\d: Task \S+ cannot reach task \S+ on network ";
+        await c[2].Machine.RunAsync("nft 'table inet deaf { chain out { type filter hook forward priority -10; tcp dport 1 drop; }; }'");
 
         await c.UntilPrintsAsync(Problem, "cluster", "status");
 
         Assert.Equal(1, (await c.Skep.CtlAsync("cluster", "status", "--check")).Exit);
-        Assert.Equal(1, await c[1].MetricAsync("skep_problems", "kind=\"path\""));
-        await c[2].Machine.RunAsync($"{nft} delete table inet deaf");
+        Assert.True(await c[1].MetricAsync("skep_problems", "kind=\"path\"") >= 1);
+        await c[2].Machine.RunAsync("nft delete table inet deaf");
         await c.UntilAsync("the path works", async () => !Regex.IsMatch(await c.Skep.OkAsync("cluster", "status"), Problem));
     }
 

@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Problems;
-using Skep.Manager.Tests.Support;
 
 namespace Skep.Manager.Tests.Dispatch;
 

@@ -4,7 +4,6 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Tests.Orchestration;
-using Skep.Specs.Labels;
 using Result = Skep.V1.JobRun.Types.State;
 
 namespace Skep.Manager.Tests.Jobs;

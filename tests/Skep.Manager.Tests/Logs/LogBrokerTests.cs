@@ -1,7 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
-using Skep.Manager.Dispatch.Sessions;
 using Skep.Manager.Tests.Support;
 using static Skep.Manager.Tests.Logs.LogFixture;
 

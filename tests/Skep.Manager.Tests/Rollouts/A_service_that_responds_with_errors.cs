@@ -48,6 +48,23 @@ public sealed class A_service_that_responds_with_errors
         Assert.NotNull(Assert.Single(_c.Incidents).EndedAt);
     }
 
+    [Fact]
+    public void Stays_failing_while_its_tasks_are_replaced_and_its_router_restarts()
+    {
+        _c.Run(700);
+        _c.Traffic = new(Requests: 1000, Errors: 1000);
+        _c.Run(60);
+
+        _c.Update(static spec => (spec.Task.ForceUpdate, spec.Update) = (1, new() { Parallelism = 0 }), seconds: 0);
+        AssertIsCriticalFor(seconds: 60);
+        _c.Traffic = new(IsComplete: false);
+        AssertIsCriticalFor(seconds: 60);
+
+        _c.Traffic = new(Requests: 3, IsComplete: true);
+        _c.Run(5);
+        Assert.Empty(_c.Status.Problems);
+    }
+
     [Theory]
     [InlineData(10, 10, 300)]
     [InlineData(1000, 1000, 20)]
@@ -62,5 +79,14 @@ public sealed class A_service_that_responds_with_errors
 
         Assert.True(_c.Why.Converged);
         Assert.Empty(_c.Incidents);
+    }
+
+    private void AssertIsCriticalFor(int seconds)
+    {
+        for (int second = 0; second < seconds; second++)
+        {
+            _c.Run(1);
+            Assert.Equal(1u, _c.Status.ProblemCounts.Critical);
+        }
     }
 }

@@ -4,7 +4,6 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Manager.Tests.Stacks;
-using Skep.Specs;
 using Skep.Specs.Convergence;
 using Skep.V1;
 using Restart = Docker.Swarmkit.V1.RestartPolicy.Types.RestartCondition;
@@ -40,6 +39,10 @@ public sealed class All_views_of_a_service
         ["has a container that differs"] = new(State.Failing, "app", Severity: ProblemSeverity.Warning) { Error = TaskReplacement.Advise },
         ["has an engine that does not respond"] =
             new(State.Failing, "app", Severity: ProblemSeverity.Warning) { Error = static _ => "the engine is not responding" },
+        ["has exited behind a stopped engine"] = new(State.Failing, "app", Severity: ProblemSeverity.Critical)
+        {
+            Error = static _ => $"{TaskErrors.EngineUnresponsive("/run/docker.sock", "refused")}; {TaskErrors.ProcessExited}",
+        },
     };
 
     public static TheoryData<string> Names => [.. Situations.Keys];

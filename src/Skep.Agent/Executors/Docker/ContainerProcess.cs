@@ -1,3 +1,5 @@
+using Skep.Api;
+
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
@@ -31,7 +33,7 @@ internal sealed class ContainerProcess(ContainerWatch watch, ContainerStop stop,
             }
             _hasExited = true;
             await (network?.WithdrawAsync(ct) ?? Task.CompletedTask);
-            throw new TaskTemporaryException($"{e.Message}; the container's process has exited", e);
+            throw new TaskTemporaryException($"{e.Message}; {TaskErrors.ProcessExited}", e);
         }
 
         HasLostEngine &= inspection.Container?.State?.Running != true;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using Docker.DotNet.Models;
 using Docker.Swarmkit.V1;
-using Skep.Agent.Tasks;
 using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Labels;

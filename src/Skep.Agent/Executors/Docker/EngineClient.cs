@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet;
+using Skep.Api;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -260,7 +261,7 @@ internal sealed class EngineClient : IDisposable
         // Another engine may respond next time.
         _session = null;
         Interlocked.Increment(ref _outages);
-        return new TaskTemporaryException($"the engine at {_options.Socket} is not responding: {Reason(e.GetBaseException())}", e);
+        return new TaskTemporaryException(TaskErrors.EngineUnresponsive(_options.Socket, Reason(e.GetBaseException())), e);
     }
 
     private static string Reason(Exception e) => e switch

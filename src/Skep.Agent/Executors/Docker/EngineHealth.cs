@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Skep.Api;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -26,7 +27,7 @@ internal sealed class EngineHealth(EngineClient engine, EngineEvents events, Doc
     public bool IsUnresponsive => _isUnresponsive;
 
     private string FrozenReason =>
-        $"the engine at {options.Socket} is not responding: no response within {TimeoutsUntilFrozen * PingTimeout.TotalSeconds} s";
+        TaskErrors.EngineUnresponsive(options.Socket, $"no response within {TimeoutsUntilFrozen * PingTimeout.TotalSeconds} s");
 
     /// <summary>Sends a request that changes nothing, and abandons it if the engine is frozen. The first one starts the pings.</summary>
     /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>

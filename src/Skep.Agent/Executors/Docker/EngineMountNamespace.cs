@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Skep.Api;
 using Skep.Linux;
 
 namespace Skep.Agent.Executors.Docker;
@@ -28,7 +29,7 @@ internal static class EngineMountNamespace
         }
         catch (SocketException e)
         {
-            throw new TaskTemporaryException($"the engine at {socketPath} is not responding: {e.Message}", e);
+            throw new TaskTemporaryException(TaskErrors.EngineUnresponsive(socketPath, e.Message), e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

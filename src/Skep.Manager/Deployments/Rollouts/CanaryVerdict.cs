@@ -3,7 +3,6 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Routing.Routers;
-using Skep.Specs;
 using Skep.Specs.Convergence;
 using Skep.Specs.Labels;
 using Skep.Specs.Notations;

@@ -99,8 +99,9 @@ internal sealed partial class RouteOutageRecorder(
             return watch.Observe(traffic, current?.Number ?? 0, recorded is not null, time.GetUtcNow());
         }
 
-        // A revision that has failed does not recover by losing its clients.
-        return current is { State: Revision.Types.State.Failed } && current.Number == recorded!.Revision ? recorded.ErrorPercent : null;
+        // A service does not recover by losing its clients or its routers. A new revision may have repaired it.
+        bool isSameRevision = recorded!.Revision == current?.Number;
+        return isSameRevision || !traffic.IsComplete ? recorded.ErrorPercent : null;
     }
 
     private StoredRouteOutage? OutageOf(IStoreView view, string id, uint port, uint errorPercent)
@@ -119,6 +120,11 @@ internal sealed partial class RouteOutageRecorder(
         // Without a running task, and for a while after that, the errors are the router's.
         List<SwarmTask> running = wanted.FindAll(static task => task.Observed() == TaskState.Running);
         StoredRouteOutage? stored = RouteOutages.Stored.Find(view, id);
+        if (stored is { ErrorPercent: > 0 } && running.Count == 0)
+        {
+            // Nor does it recover while its tasks are replaced.
+            return wanted.Count > 0 ? stored : null;
+        }
         TimeSpan minAge = stored is null ? RecoveryTime : TimeSpan.Zero;
         if (!running.Exists(task => time.GetUtcNow() - task.ReportedAt() >= minAge))
         {

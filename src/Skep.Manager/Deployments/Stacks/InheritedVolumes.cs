@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Pins;
-using Skep.Manager.Volumes;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Stacks;

@@ -3,7 +3,6 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Images;
-using Skep.Manager.Orchestration;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Why;
 using Skep.Specs;

@@ -2,12 +2,10 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Pins;
-using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Stacks;
-using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
 

@@ -1,7 +1,6 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Manager.Loops;
-using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Store;
 

@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
-using Skep.Manager.Dispatch.Sessions;
 using Skep.Manager.Loops;
 using Skep.Store;
 

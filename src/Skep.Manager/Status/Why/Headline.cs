@@ -23,12 +23,22 @@ internal static class Headline
             RowState.Unstable => Failures(service, cluster) ?? $"Crashed {service.Crashes} times",
             RowState.Failing when service.Cause is null && cluster.RouteOutageOf(service.Service) is { } outage =>
                 RouteOutages.Describe(outage),
+            RowState.Failing when service.Cause is { } task && TaskExplainer.IsImpaired(task) => Impaired(service, task, cluster),
             RowState.Failing => Failures(service, cluster) ?? (service.Schedule is null ? $"Failing, {running}" : "Its last run failed"),
             RowState.Waiting => reason is { EngineMessage: "" } ? $"{running}: {reason.Summary}" : $"Waiting for a node, {running}",
             RowState.Updating => service.Service.AwaitsPromotion() ? "Testing an update with canaries" : $"Updating, {running}",
             RowState.Starting => $"Starting, {running}",
             _ => "",
         };
+    }
+
+    private static string Impaired(ServiceDigest service, SwarmTask task, WhySnapshot cluster)
+    {
+        string node = cluster.NodeOf(task) is { } found ? NodeNames.Of(found) : task.NodeId;
+        string cause = TaskErrors.IsEngineUnresponsive(task.Status.Err)
+            ? $"The container engine on {node} does not respond"
+            : $"Node {node} reports a problem with task {ObjectNames.ServiceAndSlot(task)}";
+        return service.IsDown ? $"No task runs. {cause}" : cause;
     }
 
     private static string? Failures(ServiceDigest digest, WhySnapshot cluster)

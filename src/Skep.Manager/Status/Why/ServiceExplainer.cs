@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
-using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Convergence;
 using Skep.Specs.Labels;

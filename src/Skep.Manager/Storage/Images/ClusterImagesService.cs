@@ -4,7 +4,6 @@ using Skep.Api;
 using Skep.Manager.Registries;
 using Skep.Scheduling;
 using Skep.Specs;
-using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 

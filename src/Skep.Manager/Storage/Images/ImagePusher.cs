@@ -3,7 +3,6 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Specs;
-using Skep.Store;
 using Skep.V1;
 using ZstdSharp;
 

@@ -6,7 +6,6 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Pins;
 using Skep.Manager.Scheduling;
-using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;

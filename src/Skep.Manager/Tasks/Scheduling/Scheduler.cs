@@ -7,7 +7,6 @@ using Skep.Api;
 using Skep.Manager.Loops;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Pins;
-using Skep.Manager.Volumes;
 using Skep.Store;
 using Skep.V1;
 

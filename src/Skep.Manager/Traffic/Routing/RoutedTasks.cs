@@ -10,7 +10,7 @@ internal static class RoutedTasks
 {
     /// <summary>Whether a task should get requests, unless its agent has withdrawn it.</summary>
     public static bool IsServing(SwarmTask task, Node? node) =>
-        task.Observed() == TaskState.Running && task.IsWanted() && !TaskFacts.IsUnreachable(node);
+        TaskErrors.IsAlive(task.Status) && task.IsWanted() && !TaskFacts.IsUnreachable(node);
 
     /// <summary>Whether a task listens on its node's own addresses: it is a process, or a container on the network <c>host</c>.</summary>
     public static bool IsOnHostNetwork(SwarmTask task) =>

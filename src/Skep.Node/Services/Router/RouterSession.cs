@@ -2,7 +2,6 @@ using System.Threading.Channels;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Channels;
-using Skep.Linux;
 using Skep.Manager.Routing.Routers;
 using Skep.Router;
 using Skep.V1;

@@ -1,7 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging.Abstractions;
-using Skep.Agent.Executors;
 using Skep.Agent.Tasks;
 using Skep.TestEngine;
 using static Skep.Agent.Tests.Executors.Docker.DockerRun;

@@ -8,7 +8,6 @@ using Skep.Manager.Loops;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Pins;
 using Skep.Manager.Scheduling;
-using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Store;
 

@@ -6,7 +6,6 @@ using Skep.Manager.Control;
 using Skep.Manager.Routing.Certificates;
 using Skep.Manager.Tests.Support;
 using Skep.Manager.Watch;
-using Skep.Store;
 using Skep.Store.Backups;
 
 namespace Skep.Manager.Tests.Routing.Certificates;

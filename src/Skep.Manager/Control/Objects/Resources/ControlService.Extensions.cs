@@ -1,7 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
-using Skep.Store;
 using Extension = Docker.Swarmkit.V1.Extension;
 
 namespace Skep.Manager.Control;

@@ -24,6 +24,9 @@ internal sealed class PathSampler(
     public const int FailuresToReport = 3;
 
     private const int NewPathsPerRound = 4;
+
+    // Many services have no running task, or none on another node.
+    private const int MaxAttemptsPerRound = 32;
     private const int MaxFailing = 16;
 
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
@@ -100,7 +103,7 @@ internal sealed class PathSampler(
                group service by attachment.Target into attached
                select attached.ToArray(),
         ];
-        for (int attempt = 0; attempt < 2 * NewPathsPerRound && byNetwork.Length > 0; attempt++)
+        for (int attempt = 0; attempt < MaxAttemptsPerRound && byNetwork.Length > 0; attempt++)
         {
             Service[] attached = byNetwork[random.Next(byNetwork.Length)];
             if (store.Read(view => ChoosePath(view, attached)) is { } path)

@@ -1,8 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Scheduling;
-using Skep.Specs;
-using Skep.Specs.Routes;
 
 namespace Skep.Manager.Orchestration;
 

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
-using Skep.Specs.Labels;
 using Skep.Specs.Routes;
 using Skep.V1;
 

@@ -56,6 +56,9 @@ internal sealed class RouteFacts(
         : Routers is [var first, ..] ? $"no router is allowed: run swarmctl node update {first.Name} --allow-router"
         : "the cluster has no router: start swarmd on a node with --router-http and --router-https";
 
+    /// <summary>Whether there are routers, and the nodes of all of them are down.</summary>
+    public bool AreRoutersDown => Routers.Count > 0 && Routers.All(static router => router.Report is null && LostTasks.IsDown(router.Node));
+
     public bool HasFailingTasks => Failing.Count > 0;
 
     private Dictionary<string, Node> Nodes => field ??= view.List<Node>().ToDictionary(static n => n.Id, StringComparer.Ordinal);
@@ -147,11 +150,18 @@ internal sealed class RouteFacts(
                ServiceId = service.Id,
                Hostname = node is null ? "" : NodeNames.Of(node),
                Serving = isServing,
-               Problem = isServing ? WhyUnreachable(task, node!) ?? Failing[(task.Id, port)].FirstOrDefault() ?? ""
-                   : task.Observed() == TaskState.Running ? "its node is down"
-                   : $"it is {task.Observed().ToString().ToLowerInvariant()}",
+               Problem = isServing
+                   ? WhyUnreachable(task, node!) ?? Failing[(task.Id, port)].FirstOrDefault() ?? ""
+                   : WhyNotServing(task),
            },
     ];
+
+    private static string WhyNotServing(SwarmTask task) => task.Observed() switch
+    {
+        TaskState.Running when TaskErrors.IsAlive(task.Status) => "its node is down",
+        TaskState.Running => "its process has exited, and its engine does not respond",
+        var state => $"it is {state.ToString().ToLowerInvariant()}",
+    };
 
     private string? WhyUnreachable(SwarmTask task, Node node)
     {

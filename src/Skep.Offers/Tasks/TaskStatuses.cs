@@ -106,7 +106,8 @@ internal static class TaskStatuses
         (_, TaskKilled) => ("it was killed", null),
         (_, TaskFinished) => ("it exited with status 0", null),
         _ when !HasRun(task.Stored) => (task.Stored.Status.Err, ReasonContainerLaunchFailed),
-        _ when TaskErrors.IsOutOfMemory(task.Stored.Status.Err) => (task.Stored.Status.Err, ReasonContainerLimitationMemory),
+        _ when task.Stored.Status.Err.Contains(TaskErrors.OutOfMemory, StringComparison.Ordinal) =>
+            (task.Stored.Status.Err, ReasonContainerLimitationMemory),
         _ when task.Stored.Status is { Container.ExitCode: int code } status && status.Err == TaskErrors.Exit(code) =>
             ($"Command exited with status {code}", null),
         _ => (task.Stored.Status.Err, null),

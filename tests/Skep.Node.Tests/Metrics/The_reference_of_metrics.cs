@@ -104,9 +104,6 @@ public sealed partial class The_reference_of_metrics
             ServiceFlags = NodeServices.Parse([.. listeners.SelectMany(static flag => new[] { flag, FreeAddress() })]),
         };
 
-        // A node takes a fingerprint of its binary.
-        string binary = Path.Combine(AppContext.BaseDirectory, "swarmd");
-        await File.WriteAllTextAsync(binary, "", ct);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task running = new NodeHost(options, NullLoggerFactory.Instance, TimeProvider.System).RunAsync(stop.Token);
         try
@@ -121,7 +118,6 @@ public sealed partial class The_reference_of_metrics
         }
         finally
         {
-            File.Delete(binary);
             Directory.Delete(directory, recursive: true);
         }
     }

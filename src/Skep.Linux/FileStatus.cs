@@ -11,16 +11,19 @@ public readonly record struct FileStatus(FileType Type, UnixFileMode Mode, uint 
 {
     private const int CurrentDirectory = -100;
     private const int DoNotFollowLinks = 0x100;
-    private const uint TypeModeAndOwners = 0x1 | 0x2 | 0x8 | 0x10;
+    private const uint TypeModeOwnersAndInode = 0x1 | 0x2 | 0x8 | 0x10 | 0x100;
     private const int TypeMask = 0xf000;
+
+    /// <summary>The number of its inode.</summary>
+    public ulong Inode { get; private init; }
 
     /// <summary>Reads a file's metadata. Returns null on failure; the last P/Invoke error has the reason.</summary>
     public static FileStatus? Of(string path, bool followsLinks = true)
     {
-        // struct statx (linux/stat.h) has its owner at byte 20, the group at 24 and the mode at 28, on every architecture.
+        // struct statx (linux/stat.h) has its owner at byte 20, the group at 24, the mode at 28 and the inode at 32, on every architecture.
         Span<byte> status = stackalloc byte[256];
         int flags = followsLinks ? 0 : DoNotFollowLinks;
-        if (Libc.StatX(CurrentDirectory, path, flags, TypeModeAndOwners, ref MemoryMarshal.GetReference(status)) != 0)
+        if (Libc.StatX(CurrentDirectory, path, flags, TypeModeOwnersAndInode, ref MemoryMarshal.GetReference(status)) != 0)
         {
             return null;
         }
@@ -29,7 +32,10 @@ public readonly record struct FileStatus(FileType Type, UnixFileMode Mode, uint 
             (FileType)(mode & TypeMask),
             (UnixFileMode)(mode & ~TypeMask),
             BinaryPrimitives.ReadUInt32LittleEndian(status[20..]),
-            BinaryPrimitives.ReadUInt32LittleEndian(status[24..]));
+            BinaryPrimitives.ReadUInt32LittleEndian(status[24..]))
+        {
+            Inode = BinaryPrimitives.ReadUInt64LittleEndian(status[32..]),
+        };
     }
 }
 

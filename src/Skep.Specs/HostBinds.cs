@@ -27,6 +27,9 @@ public static class HostBinds
 
     public static List<string> PathsOf(TaskSpec? spec) => [.. WrittenBy(spec).Select(static bind => bind.Path).Distinct()];
 
+    /// <summary>Whether a path is a directory, or inside it. Neither ends with a slash.</summary>
+    public static bool IsWithin(string path, string directory) => $"{path}/".StartsWith($"{directory}/", StringComparison.Ordinal);
+
     /// <summary>Whether a service always has one task, and has not been declared a cache.</summary>
     public static bool HasOneWriter(ServiceSpec spec) => !spec.IsJob() && NamedVolumes.HasOneTask(spec)
         && SkepLabels.Requested(spec) is { HasPerNodeVolumes: false, Canaries: null, Autoscaling: null };

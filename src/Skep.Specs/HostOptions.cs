@@ -52,6 +52,16 @@ public static class HostOptions
         }
     }
 
+    /// <summary>Adds an entry to a label that has no flag of its own, such as <see cref="SkepLabels.DeviceRules"/>.</summary>
+    public static void Add(ServiceSpec spec, ServiceLabel label, string entry)
+    {
+        if (label.Validate?.Invoke(CsvLine.Join([entry])) is { } error)
+        {
+            throw new NotationException(Api.UserText.Short(entry), error[(error.LastIndexOf(": ", StringComparison.Ordinal) + 2)..]);
+        }
+        Write(spec, label, [.. ListLabel.Parse(SkepLabels.Requested(spec)[label], static present => present).Append(entry).Distinct()]);
+    }
+
     /// <summary>Sets the size of <c>/dev/shm</c>, as a tmpfs mount; 0 restores the engine's default.</summary>
     public static void SetShmSize(ServiceSpec spec, long bytes) => SetShmSize(ContainerOf(spec).Mounts, bytes);
 

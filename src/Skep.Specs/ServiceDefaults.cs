@@ -14,6 +14,10 @@ public static class ServiceDefaults
     /// <summary>The time between the stop signal and killing a container: 10 s.</summary>
     public static readonly TimeSpan StopGracePeriod = TimeSpan.FromSeconds(10);
 
+    /// <summary>The same for a task that has ended, whose agent may have applied <see cref="ComposeDefaults"/>.</summary>
+    public static RestartPolicy.Types.RestartCondition RestartConditionAfter(SwarmTask task) =>
+        task.Status?.Message == TaskErrors.FinalExit ? RestartPolicy.Types.RestartCondition.OnFailure : RestartConditionOf(task.Spec);
+
     /// <summary>The time before a slot's next task starts: 5 s.</summary>
     public static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(5);
 
@@ -60,7 +64,9 @@ public static class ServiceDefaults
         }
         task.Resources ??= new();
         task.Placement ??= new();
-        task.Restart ??= NewRestartPolicy();
+        task.Restart ??= ComposeDefaults.IsExitFinal(spec)
+            ? new() { Condition = RestartPolicy.Types.RestartCondition.OnFailure }
+            : NewRestartPolicy();
         task.Restart.Delay ??= Duration.FromTimeSpan(RestartDelay);
         full.Update ??= NewUpdateConfig();
         full.Update.Monitor ??= Duration.FromTimeSpan(UpdateMonitor);
@@ -71,7 +77,8 @@ public static class ServiceDefaults
 
     /// <summary>
     /// A copy of a spec with the labels that managers store. A new process service gets <see cref="SkepLabels.Workdir"/>, and a service
-    /// gets <see cref="SkepLabels.Ingress"/> with its first ingress port. An update keeps both and the <see cref="DataLabels"/>.
+    /// gets <see cref="SkepLabels.Ingress"/> with its first ingress port. An update keeps both, <see cref="SkepLabels.Defaults"/>
+    /// and the <see cref="DataLabels"/>.
     /// With <see cref="SkepLabels.EngineApi"/>, binds of the engine's socket become <see cref="EngineApiMounts.Placeholder"/>.
     /// </summary>
     /// <param name="stored">The spec before an update; null for a new service.</param>
@@ -80,6 +87,7 @@ public static class ServiceDefaults
         ServiceSpec copy = spec.Clone();
         Keep(SkepLabels.Workdir, stored is null && spec.Task?.Generic?.Kind == NodeTraits.ProcessRuntime ? SkepLabels.Private : null);
         Keep(SkepLabels.Ingress, HasIngressPort(spec) && !HasIngressPort(stored) ? SkepLabels.ClusterIngress : null);
+        Keep(SkepLabels.Defaults, initial: null);
         DataLabels.Keep(copy, stored);
         EngineApiMounts.Restrict(copy);
         if (copy.Replicated is { } replicated && SkepLabels.Requested(copy).Autoscaling is { } policy)

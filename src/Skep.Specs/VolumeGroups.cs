@@ -64,7 +64,8 @@ public static class VolumeGroups
         return [.. container.Mounts.Where(NamedVolumes.IsLocal).Select(static m => m.Source).Where(NamedVolumes.IsValid).Distinct()];
     }
 
-    private static void Add(ServiceSpec spec, IEnumerable<string> volumes)
+    /// <summary>Adds volumes to the label. The spec is changed in place.</summary>
+    public static void Add(ServiceSpec spec, IEnumerable<string> volumes)
     {
         List<string> added = [.. volumes.Except(SkepLabels.Requested(spec).GroupedVolumes)];
         if (added.Count > 0 && spec.Annotations is not null)

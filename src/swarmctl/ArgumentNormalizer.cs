@@ -36,6 +36,7 @@ internal static class ArgumentNormalizer
         }
         var words = new NormalizedArguments();
         Command command = root;
+        int arguments = 0;
         List<Option> known = [.. root.Options];
         var rest = new Queue<string>(args);
         while (rest.TryDequeue(out string? word))
@@ -62,7 +63,8 @@ internal static class ArgumentNormalizer
                 // The parser reads "--tty false" as one flag.
                 bool isValue = words.EndsWithSwitch && bool.TryParse(word, out _);
                 words.Add(word);
-                if (TakesCommandLine(command) && !isValue)
+                arguments += command.Subcommands.Count == 0 && !isValue ? 1 : 0;
+                if (!isValue && arguments == ArgumentsBeforeCommandLine(command))
                 {
                     // What follows the task or image is another program's command line, whatever it begins with.
                     words.Add("--");
@@ -88,9 +90,13 @@ internal static class ArgumentNormalizer
         return words.ToArray();
     }
 
-    private static bool TakesCommandLine(Command command) => command.Name == Tasks.ExecCommand.Name
-        || (command.Name == "create" && command.Parents.Any(static p => p.Name == "service"))
-        || (command.Name == Gui.RunCommand.Name && command.Parents.Any(static p => p.Name == Gui.GuiCommands.Name));
+    // Null for a command that takes no other program's command line.
+    private static int? ArgumentsBeforeCommandLine(Command command) => (command.Parents.FirstOrDefault()?.Name, command.Name) switch
+    {
+        (_, Tasks.ExecCommand.Name) or ("service", "create") or (Gui.GuiCommands.Name, Gui.RunCommand.Name) => 1,
+        ("stack", Stacks.RunInStackCommand.Name) => 2,
+        _ => null,
+    };
 
     // -aq is -a -q, and -s/run/x is -s /run/x.
     private static void AddShort(NormalizedArguments words, List<Option> known, string word, Queue<string> rest)

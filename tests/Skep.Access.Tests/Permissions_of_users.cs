@@ -352,16 +352,36 @@ public sealed partial class Permissions_of_users : IAsyncLifetime
         Assert.Contains("the label skep.uses", Assert.Throws<RpcException>(() => Update("operator+secrets", Move)).Status.Detail);
     }
 
+    [Fact]
+    public async Task Using_the_network_of_a_service_needs_the_permissions_for_that_service()
+    {
+        static void Join(UpdateServiceRequest r) => r.Spec.Annotations.Labels["skep.network-of"] = "vpn";
+        await _store.UpdateAsync(static tx =>
+        {
+            ServiceSpec spec = tx.Get<Service>("a")!.Spec.Clone();
+            spec.Annotations.Name = "vpn";
+            spec.Task.Container.CapabilityAdd.Add("CAP_NET_ADMIN");
+            tx.Create(new Service { Id = "vpn-id", Spec = spec });
+        });
+
+        Update("administrator+secrets", Join);
+        Assert.Contains("added capabilities", Assert.Throws<RpcException>(() => Update("operator+secrets", Join)).Status.Detail);
+    }
+
     [Theory]
     [InlineData("skep.privileged", "true")]
     [InlineData("skep.devices", "/dev/fuse")]
     [InlineData("skep.security-opt", "systempaths=unconfined")]
+    [InlineData("skep.host-namespaces", "pid")]
+    [InlineData("skep.runtime", "nvidia")]
+    [InlineData("skep.device-rules", "b *:* rwm")]
+    [InlineData("skep.device-requests", "capabilities=gpu")]
     public async Task Only_an_administrator_gives_host_access_or_moves_a_service_that_has_it(string label, string value)
     {
         static void Move(UpdateServiceRequest r) => r.Spec.Task.Placement = new() { Constraints = { "node.role==manager" } };
         Assert.Throws<RpcException>(() => Update("operator+secrets", r => r.Spec.Annotations.Labels[label] = value));
         await ChangeServiceAsync(spec => spec.Annotations.Labels[label] = value);
-        await _store.UpdateAsync(static tx => tx.Update(new Service(tx.Get<Service>("a")) { SpecVersion = LabelLevel.Record(1, 2) }));
+        await _store.UpdateAsync(static tx => tx.Update(new Service(tx.Get<Service>("a")) { SpecVersion = LabelLevel.Record(1, 3) }));
 
         Update("operator+secrets", static r => r.Spec.Replicated = new() { Replicas = 9 });
         Update("administrator+secrets", Move);

@@ -128,6 +128,7 @@ internal static class AuditText
         // A listing is recognized by its exact command, so that a shell cannot pass for one.
         ClientFrame { Request.Exec: { Command: ["/bin/sh", "-c", ListScript, "sh", var path], Env: [], Terminal: null } } =>
             $"lists {path}",
+        ClientFrame { Request.Exec.Attach: true } => "attaches",
         ClientFrame { Request.Exec: { } exec } => $"{(exec.Terminal is null ? "runs" : "shell")} {exec.Command.FirstOrDefault()}",
         ClientFrame { Request.Copy: { } copy } => $"{(copy.IntoTask ? "writes" : "reads")} {copy.Path}",
         ClientFrame { Request.Port: { } port } => $"port {port.Port}",

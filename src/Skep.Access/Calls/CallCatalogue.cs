@@ -109,6 +109,7 @@ public static class CallCatalogue
             ("Plan", AtLeader(Checked<DeployStackRequest>(Reach, StackChecks.Plan))),
             ("Deploy", Write(Checked<DeployStackRequest>(Reach, StackChecks.Deploy))),
             ("Get History", Read(Narrowed<GetStackRequest>(static r => r.AnyLabel))),
+            ("FindDirectories", AtLeader(Everywhere(Administer))),
             ("List", Read(Narrowed<ListStacksRequest>(static r => r.AnyLabel))),
             ("Remove", Write(Checked<RemoveStackRequest>("the permissions to remove each of its objects", StackChecks.Remove)))),
         .. Own(nameof(ComposeFiles), static () => ComposeFiles.Descriptor, ("Translate", Local with { Users = Somewhere(View) })),

@@ -123,6 +123,10 @@ internal static class ServiceChecks
             {
                 caller.Require(Permission.Secrets, caller.View.ByName<Secret>(value)?.Spec?.Annotations, $"using secret {value}");
             }
+            else if (label.Permission == LabelPermission.Service)
+            {
+                CheckNetworkOwner(caller, value);
+            }
             else if (label.Permission != LabelPermission.None)
             {
                 Permission needed = label.Permission switch
@@ -133,6 +137,18 @@ internal static class ServiceChecks
                 };
                 caller.RequireEverywhere(needed, $"the label {label.Name}");
             }
+        }
+    }
+
+    // A task in its network namespace has its addresses, and sees its traffic. Admission refuses a service that does not exist, unless
+    // the same deployment creates it, which needs these permissions too.
+    private static void CheckNetworkOwner(Caller caller, string name)
+    {
+        if (caller.View.ByName<Service>(name)?.Spec.Clone() is { } owner)
+        {
+            caller.Require(Permission.Operate, owner.Annotations, $"using the network of service {name}");
+            owner.Annotations.Labels.Remove(SkepLabels.NetworkOf.Name);
+            CheckReach(caller, owner);
         }
     }
 

@@ -58,6 +58,10 @@ internal static class StackChecks
         }
         StackLimits.Check(request.Stack);
         StackNameChecks.Check(caller, Permission.Operate, request.Stack.Name);
+        if (request.Stack.Directories.Count > 0)
+        {
+            caller.RequireEverywhere(Permission.Administer, "binding or copying a project's directory");
+        }
         var cluster = new StackObjects(request.Stack.Name, caller.StackableObjects);
         foreach (ServiceSpec? spec in request.Stack.Services.Select(static s => s.Spec))
         {

@@ -145,7 +145,8 @@ internal sealed class ConnectionListener(
         }
 
         TaskManager? task = worker.Managers.FirstOrDefault(m => m.Current.Id == request.TaskId);
-        if (task is not { Controller: { } controller, Current.Status.State: TaskState.Running })
+        TaskState expected = request.Exec is { Attach: true } ? TaskState.Starting : TaskState.Running;
+        if (task?.Controller is not { } controller || task.Current.Status.State != expected)
         {
             return new ConnectionEnd { ExitCode = CommandConnection.CannotRun, Error = "the task is no longer running on its node" };
         }

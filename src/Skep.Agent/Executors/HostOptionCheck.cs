@@ -18,7 +18,7 @@ internal static class HostOptionCheck
         {
             throw new TaskRejectedException(
                 $"label {inactive.Name}: it was stored by a manager that does not support it, and the task does not run without it; "
-                + "upgrade all managers to Skep 0.3 or later and update the service, or remove the label");
+                + $"upgrade all managers to Skep {inactive.Release} or later and update the service, or remove the label");
         }
 
         if (HostOptionRules.WhyNotFor(task.Spec, labels) is var (_, reason))

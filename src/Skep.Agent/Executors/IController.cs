@@ -18,6 +18,9 @@ public interface IController : IAsyncDisposable
     /// <summary>Information for the user besides the task's state, such as a warning of the engine; empty if there is none.</summary>
     string Remarks => "";
 
+    /// <summary>The ID of the container that it has prepared; null if there is none.</summary>
+    string? ContainerId => null;
+
     /// <summary>Applies a newer definition of the task. Only the desired state, annotations and networks may differ.</summary>
     Task UpdateAsync(SwarmTask task, CancellationToken ct);
 

@@ -2,6 +2,8 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Agent.Endpoints;
 using Skep.Agent.Executors;
+using Skep.Api;
+using Skep.Specs;
 
 namespace Skep.Agent.Tasks;
 
@@ -65,7 +67,7 @@ internal static class TaskStep
                     // Needed only for a task that was started before the node's restart.
                     await ServeAsync();
                     await (PortChecker.Of(task, controller, time)?.WatchAsync(ct) ?? controller.WaitAsync(ct));
-                    return await ToAsync(TaskState.Complete, "finished");
+                    return await ToAsync(TaskState.Complete, ComposeDefaults.IsExitFinal(task) ? TaskErrors.FinalExit : "finished");
             }
 
             if (state >= desired)
@@ -135,7 +137,13 @@ internal static class TaskStep
     private static async Task AddRuntimeAsync(
         TaskStatus status, IController controller, ContainerStatus? known, CancellationToken ct)
     {
-        // A task that has not run has no container status to report.
+        // The container's ID is its default host name, which must resolve while it starts.
+        if (status.State == TaskState.Starting && controller.ContainerId is { } id)
+        {
+            status.Container = new() { ContainerId = id };
+        }
+
+        // A task that has not run has no other container status to report.
         if (status.State < TaskState.Running || status.State == TaskState.Rejected)
         {
             return;

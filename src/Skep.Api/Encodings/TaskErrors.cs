@@ -13,6 +13,12 @@ public static class TaskErrors
     /// <summary>The message of a task that the leader ended because its node no longer meets its constraints.</summary>
     public const string RejectedByEnforcer = "task rejected by constraint enforcer";
 
+    /// <summary>The message of a COMPLETE task that its service's defaults do not restart, because nothing had asked it to stop.</summary>
+    public const string FinalExit = "finished by itself";
+
+    /// <summary>The error of a STARTING task that would be unhealthy, but for the start period of its service's defaults.</summary>
+    public const string NotHealthyYet = "its health check is failing, and has 10 minutes from the start to pass; see the service's logs";
+
     /// <summary>The advice in an error that only a restart of the container engine repairs.</summary>
     public const string RestartEngine = "restart the engine";
 

@@ -54,6 +54,15 @@ public sealed record Feature(Version Since)
     /// <summary>Pulling an image before there is a task for it. The node needs it.</summary>
     public static Feature ImagePulls { get; } = new(Release04);
 
+    /// <summary>The record of the project directories that a stack binds. All managers need it.</summary>
+    public static Feature ProjectDirectories { get; } = new(Release04);
+
+    /// <summary>Keeping a whole stack on one node. All managers need it.</summary>
+    public static Feature StackNodes { get; } = new(Release04);
+
+    /// <summary>Addresses that a network sets aside, and that the tasks of one slot share. All managers need it.</summary>
+    public static Feature FixedAddresses { get; } = new(Release04);
+
     /// <param name="version">A version of Skep, such as 0.3.1 or 0.4.0-rc.1; null for a Docker Engine.</param>
     public bool IsIn(string? version)
     {

@@ -37,13 +37,26 @@ internal static class HostKeys
             });
         }
 
-        Ignore(service["isolation"], "only Windows has other kinds of isolation; remove the key", "default");
-        Ignore(service["runtime"], "tasks use the default runtime of their node's engine; configure it there, and remove the key", "runc");
-        Ignore(service["ipc"], "each task has its own IPC namespace; for more shared memory, use shm_size", "private", "shareable");
-        foreach (string key in (string[])["cgroup", "cgroupns_mode"])
+        foreach (Setting rule in service["device_cgroup_rules"].Items)
         {
-            Ignore(service[key], "the engine chooses the cgroup namespace; remove the key if the service works without it", "private");
+            Add(service, rule, SkepLabels.DeviceRules, rule.Text ?? "");
         }
+        RequestDevices(service, service["gpus"], implied: ["gpu"]);
+        RequestDevices(service, service["deploy"]["resources"]["reservations"]["devices"], implied: []);
+        if (service["runtime"] is { IsSet: true, Text: not "runc" } runtime)
+        {
+            Add(service, runtime, SkepLabels.Runtime, runtime.Text ?? "");
+        }
+        else
+        {
+            Ignore(service["runtime"], "", "runc");
+        }
+        ShareNamespace(service, "cgroup", "cgroup", "private");
+        ShareNamespace(service, "cgroupns_mode", "cgroup", "private");
+        ShareNamespace(service, "ipc", "ipc", "private", "shareable");
+        ShareNamespace(service, "pid", "pid");
+        ShareNamespace(service, "uts", "uts");
+        Ignore(service["isolation"], "only Windows has other kinds of isolation; remove the key", "default");
         Ignore(service["userns_mode"], "the engine chooses the user namespace; configure it there, and remove the key", "host");
     }
 
@@ -64,6 +77,30 @@ internal static class HostKeys
         foreach (ServiceLabel label in SkepLabels.All.Where(label => service.Spec.Annotations.Labels.ContainsKey(label.Name)))
         {
             service.For($"annotations.labels.{label.Name}", origin);
+        }
+    }
+
+    private static void Add(ServiceDraft service, Setting origin, ServiceLabel label, string entry) =>
+        Set(service, origin, () => HostOptions.Add(service.Spec, label, entry));
+
+    private static void ShareNamespace(ServiceDraft service, string key, string name, params string[] harmless)
+    {
+        if (service[key].Text == "host")
+        {
+            Add(service, service[key], SkepLabels.HostNamespaces, name);
+            return;
+        }
+        Ignore(service[key], "expected host; tasks cannot share this namespace with each other", harmless);
+    }
+
+    private static void RequestDevices(ServiceDraft service, Setting requests, string[] implied)
+    {
+        foreach (Setting keys in requests.Items)
+        {
+            List<string> ids = [.. keys["device_ids"].Texts];
+            long count = keys["count"].Integer ?? DeviceRequest.All;
+            var request = new DeviceRequest([.. keys["capabilities"].Texts.Union(implied)], keys["driver"].Text ?? "", count, ids);
+            Add(service, keys, SkepLabels.DeviceRequests, $"{request}");
         }
     }
 

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Notations;
 
 namespace Skep.Compose.Translation;
@@ -30,7 +31,7 @@ internal static class ImageKeys
         Setting policy = service["pull_policy"];
         if (!(builds && build.Exists && policy.Text is ("never" or "build")))
         {
-            Report(policy);
+            ApplyPolicy(service, policy);
         }
 
         if (service.For("task.placement.platforms", service["platform"]).Parse(ParsePlatform) is { } platform)
@@ -39,11 +40,15 @@ internal static class ImageKeys
         }
     }
 
-    private static void Report(Setting policy)
+    private static void ApplyPolicy(ServiceDraft service, Setting policy)
     {
-        if (policy.Text == "never")
+        if (policy.Text == SkepLabels.Never)
         {
-            policy.Error("never is not supported: a node may pull an image of this name from its registry; remove the key to allow that");
+            HostKeys.Set(service, policy, () => HostOptions.Add(service.Spec, SkepLabels.Pull, SkepLabels.Never));
+        }
+        else if (policy.Text is "missing" or "if_not_present")
+        {
+            service.Result.KeepsDigest = true;
         }
         else if (policy is { IsSet: true, Text: not "always" })
         {

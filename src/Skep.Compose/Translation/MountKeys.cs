@@ -76,6 +76,25 @@ internal sealed class MountKeys
         }
     }
 
+    public static Mount.Types.BindOptions? OptionsOf(Setting bind)
+    {
+        string? recursion = bind["recursive"].Parse(static text => Scalars.ParseChoice(text, Recursions));
+        var options = new Mount.Types.BindOptions
+        {
+            Propagation = bind["propagation"].Choice<Mount.Types.BindOptions.Types.Propagation>() ?? default,
+            Nonrecursive = recursion == "disabled",
+            Readonlynonrecursive = recursion == "writable",
+            Readonlyforcerecursive = recursion == "readonly",
+        };
+        return bind["propagation"].IsSet || recursion is not null ? options : null;
+    }
+
+    public static void AskToCreate(ServiceDraft service, Mount mount)
+    {
+        IEnumerable<string> paths = SkepLabels.Requested(service.Spec).CreatedPaths.Append(mount.Source.TrimEnd('/'));
+        service.Spec.Annotations.Labels[SkepLabels.BindCreate.Name] = CsvLine.Join(paths.Distinct().Take(HostBinds.MaxPerTask));
+    }
+
     private static void Add(ServiceDraft service, Mount? mount, Setting origin)
     {
         if (mount is not null)
@@ -97,15 +116,7 @@ internal sealed class MountKeys
     {
         Setting bind = keys["bind"];
         mount.Source = TemplateEscapes.Of(keys["source"]);
-        string? recursion = bind["recursive"].Parse(static text => Scalars.ParseChoice(text, Recursions));
-        var options = new Mount.Types.BindOptions
-        {
-            Propagation = bind["propagation"].Choice<Mount.Types.BindOptions.Types.Propagation>() ?? default,
-            Nonrecursive = recursion == "disabled",
-            Readonlynonrecursive = recursion == "writable",
-            Readonlyforcerecursive = recursion == "readonly",
-        };
-        mount.BindOptions = bind["propagation"].IsSet || recursion is not null ? options : null;
+        mount.BindOptions = OptionsOf(bind);
 
         // Engines before API 1.42 would reject a task that asks them to create the path.
         bool mayBeData = !mount.Readonly
@@ -113,8 +124,7 @@ internal sealed class MountKeys
         bool asksToCreate = bind["create_host_path"].Flag ?? (bind.Exists && mayBeData);
         if (asksToCreate && HostBinds.MayHaveData(mount))
         {
-            IEnumerable<string> paths = SkepLabels.Requested(service.Spec).CreatedPaths.Append(mount.Source.TrimEnd('/'));
-            service.Spec.Annotations.Labels[SkepLabels.BindCreate.Name] = CsvLine.Join(paths.Distinct().Take(HostBinds.MaxPerTask));
+            AskToCreate(service, mount);
         }
         else if (asksToCreate)
         {

@@ -1,6 +1,8 @@
+using System.Net.Sockets;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Validation;
 
 namespace Skep.Compose.Translation;
@@ -20,7 +22,7 @@ internal sealed class NetworkKeys
         _stack = stack;
         foreach (Setting keys in stack.Root["networks"].Entries)
         {
-            string name = _names[keys.Key] = stack.NameOf(keys);
+            string name = _names[keys.Key] = stack.NameOf(keys).Replace('.', '-');
             if (!StackDraft.IsExternal(keys))
             {
                 Add(Translate(name, keys), keys);
@@ -33,6 +35,11 @@ internal sealed class NetworkKeys
         if (service["networks"].Entries.Count > AttachmentRules.MaxNetworks)
         {
             service["networks"].Whole().Error($"a service has at most {AttachmentRules.MaxNetworks} networks; remove some");
+            return;
+        }
+        if (OwnerOf(service) is not null)
+        {
+            ShareNetwork(service);
             return;
         }
         var attachments = new List<NetworkAttachmentConfig>();
@@ -50,12 +57,43 @@ internal sealed class NetworkKeys
             if (name is not (EngineNetworks.Host or EngineNetworks.Bridge))
             {
                 attachment.Aliases.Add([.. keys["aliases"].Texts.Append(service.Keys.Key).Except(attachment.Aliases)]);
+                AddAddress(attachment, keys["ipv4_address"], AddressFamily.InterNetwork);
+                AddAddress(attachment, keys["ipv6_address"], AddressFamily.InterNetworkV6);
             }
         }
         service.Spec.Task.Networks.Add(attachments.OrderBy(static attachment => attachment.Target, StringComparer.Ordinal));
         if (attachments.Count > 1 && attachments.Find(static a => a.Target is EngineNetworks.Host or EngineNetworks.Bridge) is { } local)
         {
             service["networks"].Error($"a task on the network {local.Target} cannot have other networks; remove it or the others");
+        }
+    }
+
+    private static string? OwnerOf(ServiceDraft service) =>
+        service["network_mode"].Text?.Split(':', 2) is ["service", var key] ? key : null;
+
+    // The reader has refused a cycle, as one of dependencies. The limit is for a model that it has not checked.
+    private static void ShareNetwork(ServiceDraft service)
+    {
+        Setting mode = service["network_mode"];
+        ServiceDraft? owner = service;
+        for (int steps = 0; owner is not null && OwnerOf(owner) is { } key && steps < service.Stack.Services.Count; steps++)
+        {
+            owner = service.Stack.Services.GetValueOrDefault(key);
+        }
+        if (owner is null)
+        {
+            mode.Error("that service is not active; select its profile");
+            return;
+        }
+        if (owner["network_mode"].Text == EngineNetworks.Host)
+        {
+            service.Spec.Task.Networks.Add(new NetworkAttachmentConfig { Target = EngineNetworks.Host });
+            return;
+        }
+        HostKeys.Set(service, mode, () => service.Spec.Annotations.Labels[SkepLabels.NetworkOf.Name] = owner.Name);
+        if (service.Spec.Annotations.Labels.Keys.Any(static key => key.StartsWith("traefik.http.", StringComparison.OrdinalIgnoreCase)))
+        {
+            mode.Error($"the service has no address of its own, so routes cannot reach it; move its Traefik labels to {owner.Keys.Key}");
         }
     }
 
@@ -126,6 +164,24 @@ internal sealed class NetworkKeys
         return network;
     }
 
+    private void AddAddress(NetworkAttachmentConfig attachment, Setting key, AddressFamily family)
+    {
+        if (key.Parse(PortKeys.ParseAddress) is not { } address)
+        {
+            return;
+        }
+        if (address.AddressFamily != family)
+        {
+            key.Error($"{address} is of the other IP version");
+            return;
+        }
+        attachment.Addresses.Add($"{address}");
+
+        // Otherwise a service that is deployed earlier could get it.
+        NetworkSpec? network = _stack.Spec.Networks.FirstOrDefault(declared => declared.Annotations.Name == attachment.Target);
+        FixedAddresses.SubnetOf(address, network?.Ipam)?.Reserved[$"{FixedAddresses.ReservedPrefix}{address}"] = $"{address}";
+    }
+
     private void Add(NetworkSpec network, Setting origin)
     {
         if (_stack.Declare(Kind, network.Annotations.Name, origin))
@@ -155,8 +211,8 @@ internal sealed class NetworkKeys
                     mode);
                 return name;
             default:
-                mode.Error($"{UserText.Quote(UserText.Short(mode.Text ?? ""))} is not supported: expected host, bridge or none; tasks "
-                    + "cannot share a network namespace, so connect the services with a network");
+                mode.Error($"{UserText.Quote(UserText.Short(mode.Text ?? ""))} is not supported: expected host, bridge, none or "
+                    + "service:NAME");
                 return "";
         }
     }

@@ -70,7 +70,7 @@ internal static class PortKeys
         : throw new NotationException(UserText.Short(text), "expected a port from 1 to 65535");
 
     // .NET would accept a single number as an address.
-    private static IPAddress ParseAddress(string text) =>
+    public static IPAddress ParseAddress(string text) =>
         text.AsSpan().ContainsAny('.', ':') && IPAddress.TryParse(text, out IPAddress? address)
             ? address
             : throw new NotationException(UserText.Short(text), "expected an IP address, such as 127.0.0.1");

@@ -6,8 +6,8 @@ using Skep.Specs;
 namespace Skep.Compose.Translation;
 
 /// <summary>
-/// Bind mounts of paths next to the compose file, which the nodes do not have. Files become configs, and a missing or empty directory
-/// becomes a named volume.
+/// Bind mounts of paths next to the compose file, which the nodes do not have. Those with data are <see cref="ProjectDirectories"/>.
+/// Other files become configs, and a missing or empty directory becomes a named volume.
 /// </summary>
 internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
 {
@@ -24,13 +24,26 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
     private static readonly string[] Placeholders = [".gitkeep", ".keep", ".gitignore"];
 
     private readonly SortedDictionary<string, Setting> _volumes = new(StringComparer.Ordinal);
+    private ProjectDirectories? _directories;
+
+    public static string PathOf(Setting keys) => Path.TrimEndingDirectorySeparator(keys["source"].Text!);
+
+    public static bool IsEmpty(IComposeFiles files, string directory) => files.List(directory).All(Placeholders.Contains);
+
+    /// <summary>Lets paths with data be bound or copied. Without it, they are errors.</summary>
+    public void Decide(DirectoryFacts facts) => _directories = new(stack, facts, CanShip);
 
     /// <summary>Adds the configs of a bind to the service, and returns the mount that replaces it, if any.</summary>
     /// <param name="mount">The bind's target and whether it is read-only.</param>
     public Mount? Translate(ServiceDraft service, Setting keys, Mount mount)
     {
-        string path = Path.TrimEndingDirectorySeparator(keys["source"].Text!), target = keys["target"].Text ?? "";
+        string path = PathOf(keys), target = keys["target"].Text ?? "";
         bool mayBeMissing = keys["bind"]["create_host_path"].Flag != false;
+
+        if (target.StartsWith('/') && _directories?.TryMount(service, path, keys, mount) == true)
+        {
+            return Complete(path, keys, mount);
+        }
 
         // No path of the host is mounted, so none needs a label.
         keys["bind"]["selinux"].Whole();
@@ -51,10 +64,11 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
                         + "get a named volume");
                     return null;
                 case FileKind.Missing:
-                case FileKind.Directory when stack.Files.List(path).All(Placeholders.Contains):
+                case FileKind.Directory when IsEmpty(stack.Files, path):
                     return Volume(path, keys, mount);
                 case FileKind.Directory when !mount.Readonly:
-                    return Refuse(keys, path, "is a writable directory with files", "to ship its files as configs, add :ro");
+                    return Refuse(keys, path, "is a writable directory with files",
+                        "an administrator can bind or copy it with Skep 0.4; to ship its files as configs, add :ro");
                 case FileKind.Directory:
                     return ShipDirectory(service, keys, path, mount);
                 case FileKind.File when entry.SizeBytes > DataObjects.MaxConfigBytes:
@@ -93,7 +107,7 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
         }
     }
 
-    private static IEnumerable<string> Parents(string path)
+    public static IEnumerable<string> Parents(string path)
     {
         for (string? parent = Path.GetDirectoryName(path); !string.IsNullOrEmpty(parent); parent = Path.GetDirectoryName(parent))
         {
@@ -109,9 +123,22 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
         var name => name.LastIndexOf('.') is > 0 and var dot && name[(dot + 1)..] is [>= 'a' and <= 'z', _, ..] and { Length: <= 10 },
     };
 
+    private Mount Complete(string path, Setting keys, Mount mount)
+    {
+        if (mount.Type == Mount.Types.Type.Bind)
+        {
+            mount.BindOptions = MountKeys.OptionsOf(keys["bind"]);
+            return mount;
+        }
+        keys["bind"]["selinux"].Whole();
+        _volumes.TryAdd(path, keys);
+        return mount;
+    }
+
     private Mount? Refuse(Setting keys, string path, string problem, string advice)
     {
-        keys.Error($"{stack.Show(path)} {problem}, and the nodes do not have this path; {advice}; {UseVolume}");
+        string bind = _directories is null ? "" : "; or run the command on a node, which then binds the path";
+        keys.Error($"{stack.Show(path)} {problem}, and the nodes do not have this path; {advice}; {UseVolume}{bind}");
         return null;
     }
 
@@ -125,7 +152,19 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
         return mount;
     }
 
-    private Mount? ShipDirectory(ServiceDraft service, Setting keys, string path, Mount mount)
+    private bool CanShip(string path, bool isReadOnly)
+    {
+        FileEntry entry = stack.Files.Stat(path);
+        return entry.Kind switch
+        {
+            FileKind.File => entry.SizeBytes <= DataObjects.MaxConfigBytes && (entry.SizeBytes > 0 || isReadOnly),
+            FileKind.Directory => isReadOnly && ListForShipping(path) is not null,
+            _ => false,
+        };
+    }
+
+    // Null beyond the limits.
+    private SortedDictionary<string, FileEntry>? ListForShipping(string path)
     {
         var files = new SortedDictionary<string, FileEntry>(StringComparer.Ordinal);
         var directories = new Queue<string>([""]);
@@ -140,10 +179,7 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
                 // The limit also ends a cycle of symbolic links.
                 if (++entries > MaxEntries || bytes > MaxDirectoryBytes)
                 {
-                    return Refuse(
-                        keys, path, "is too large to ship as configs",
-                        $"ship at most {MaxEntries} files and directories with {AmountText.Size(MaxDirectoryBytes)}, or "
-                        + "put them into the image");
+                    return null;
                 }
                 if (entry.Kind == FileKind.Directory)
                 {
@@ -154,6 +190,21 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
                     files[name] = entry;
                 }
             }
+        }
+        return files;
+    }
+
+    private Mount? ShipDirectory(ServiceDraft service, Setting keys, string path, Mount mount)
+    {
+        if (ListForShipping(path) is not { } files)
+        {
+            return Refuse(
+                keys, path, "is too large to ship as configs",
+                $"ship at most {MaxEntries} files and directories with {AmountText.Size(MaxDirectoryBytes)}, or put them into the image");
+        }
+        if (Parents(path).FirstOrDefault(parent => _directories?.IsCopied(parent) == true) is { } copied)
+        {
+            keys.Warning($"{stack.Show(path)} is shipped as configs, so it does not show what services write to {stack.Show(copied)}");
         }
 
         // A mount further down hides the files at its target.

@@ -1,3 +1,4 @@
+using System.Net;
 using Docker.Swarmkit.V1;
 using Skep.Compose.Files;
 using Skep.Compose.Model;
@@ -22,7 +23,9 @@ public static class StackTranslator
 
     /// <summary>Returns the stack, or null if there are errors. It does not throw on bad input.</summary>
     /// <param name="builds">Receives the images to build, in order. Null if the caller builds nothing.</param>
-    public static StackSpec? Translate(ComposeProject project, IComposeFiles files, Problems problems, List<ImageBuild>? builds = null)
+    /// <param name="directories">Null if the caller can neither bind nor copy a project's directories.</param>
+    public static StackSpec? Translate(
+        ComposeProject project, IComposeFiles files, Problems problems, List<ImageBuild>? builds = null, DirectoryFacts? directories = null)
     {
         var stack = new StackDraft(project, files, problems);
         Array.ForEach(ReadAtRoot, key => stack.Root[key].Whole());
@@ -40,12 +43,17 @@ public static class StackTranslator
                 : "the file has no services; declare at least one under services");
         }
         stack.Spec.InactiveServices.Add(project.InactiveServices.Select(stack.ServiceNameOf).Order(StringComparer.Ordinal));
+        stack.Spec.HasComposeDefaults = !stack.Services.Values.Any(static service => service["deploy"].Exists);
 
         var networks = new NetworkKeys(stack);
         var data = new DataObjects(stack);
         var binds = new RelativeBinds(stack, data);
         var mounts = new MountKeys(stack, binds);
         long serviceBytes = 0;
+        if (directories is not null)
+        {
+            binds.Decide(directories);
+        }
 
         // A service's mode depends on the services that wait for it.
         foreach (ServiceDraft service in stack.Services.Values)
@@ -84,6 +92,9 @@ public static class StackTranslator
         return problems.HasErrors ? null : stack.Spec;
     }
 
+    /// <summary>Whether the translation needs <see cref="DirectoryFacts"/>.</summary>
+    public static bool HasRelativeBinds(ComposeProject project) => ProjectDirectories.RelativeMounts(new(project.Root, new())).Any();
+
     private static void Validate(StackDraft stack)
     {
         foreach (NetworkSpec network in stack.Spec.Networks)
@@ -98,11 +109,21 @@ public static class StackTranslator
         {
             stack.Report(DataObjects.Config, config.Annotations, FileRules.Check(config));
         }
+        List<ServiceSpec> specs = [.. stack.Services.Values.Select(static service => service.Spec)];
         foreach (ServiceDraft service in stack.Services.Values)
         {
             SpecErrors errors = ServiceRules.Check(service.Spec);
             AttachmentRules.Check(service.Spec, stored: null, static _ => null, errors);
+            FixedAddresses.Check(service.Spec, stored: null, FindNetwork, (network, ip) => FindEarlier(service, network, ip), errors);
+            SharedNetworkRules.CheckOwner(service.Spec, name => specs.Find(spec => spec.Annotations.Name == name), errors);
             stack.Report(ServiceDraft.Kind, service.Spec.Annotations, errors);
         }
+
+        string? FindEarlier(ServiceDraft service, string network, IPAddress address) => specs.TakeWhile(spec => spec != service.Spec)
+            .Where(spec => FixedAddresses.Has(spec, network, address)).Select(static spec => $"service {spec.Annotations.Name}")
+            .FirstOrDefault();
+
+        Network? FindNetwork(string name) =>
+            stack.Spec.Networks.FirstOrDefault(n => n.Annotations.Name == name) is { } spec ? new() { Id = name, Spec = spec } : null;
     }
 }

@@ -6,9 +6,7 @@ internal static class UnsupportedKeys
     private const string Service = "services.*.";
     private const string Attachment = Service + "networks.*.";
     private const string UseCpus = "the engine's default applies; limit the CPU time with cpus";
-    private const string UseGeneric = "nodes do not assign GPUs by this key; list their device files under devices, or reserve "
-        + "deploy.resources.reservations.generic_resources";
-    private const string UseNames = "tasks get their addresses from the cluster; remove the key, and use the service's name instead";
+    private const string NoOptions = "nodes pass no options to the driver of a device; remove the key";
     private const string NoHooks = "nodes do not run hooks; ";
     private const string NoModels = "the cluster has no model runner; run one as a service";
     private const string OtherType = "these options are for another type of mount";
@@ -52,24 +50,19 @@ internal static class UnsupportedKeys
     public static IReadOnlyDictionary<string, string> Refused { get; } = new Dictionary<string, string>
     {
         [Service + "credential_spec"] = "only Windows has credential specs; remove the key",
-        [Service + "deploy.resources.reservations.devices"] = UseGeneric,
-        [Service + "device_cgroup_rules"] = "list each device under devices instead",
+        [Service + "deploy.resources.reservations.devices.options"] = NoOptions,
         [Service + "external_links"] = "join the other service's network as an external network, and use its name or an alias",
-        [Service + "gpus"] = UseGeneric,
+        [Service + "gpus.options"] = NoOptions,
         [Service + "models"] = NoModels,
-        [Service + "pid"] = "each task has its own process namespace; remove the key if the service works without it",
         [Service + "post_start"] = NoHooks + "run the command from the entrypoint",
         [Service + "pre_start"] = NoHooks + "make it a service, and wait for it with the condition service_completed_successfully",
         [Service + "pre_stop"] = NoHooks + "handle stop_signal in the entrypoint",
         [Service + "provider"] = "the cluster runs only services with an image; create the resource separately",
         [Service + "use_api_socket"] = "bind /var/run/docker.sock under volumes instead",
-        [Service + "uts"] = "each task has its own host name; for the node's, write hostname: \"{{.Node.Hostname}}\"",
         [Service + "volumes.image"] = "images cannot be mounted; copy the files into the service's image",
         [Service + "volumes_from"] = "declare a named volume, and mount it in both services",
         [Attachment + "interface_name"] = "the engine names the interfaces; remove the key if the service works with any name",
-        [Attachment + "ipv4_address"] = UseNames,
-        [Attachment + "ipv6_address"] = UseNames,
-        [Attachment + "link_local_ips"] = UseNames,
+        [Attachment + "link_local_ips"] = "tasks have no link-local addresses of their choice; use ipv4_address or ipv6_address",
         ["models"] = NoModels,
         ["secrets.*.driver"] = "managers have no secret plugins; use file, environment or external",
         ["secrets.*.driver_opts"] = "managers have no secret plugins; use file, environment or external",

@@ -19,7 +19,7 @@ internal static class ServiceSpecs
         }
         EngineApiMounts.Restrict(spec);
         HostOptions.RemoveUnlistedSecurityOptions(spec, stored);
-        KeepEquivalentParts(spec.Task, shown.Task);
+        KeepEquivalentParts(spec.Task, shown);
         if (ProcessRuntime.Of(stored.Task) is not null)
         {
             spec.Task.Generic = Equals(spec.Task.Container, shown.Task.Container)
@@ -37,9 +37,10 @@ internal static class ServiceSpecs
     }
 
     // Managers replace tasks whose spec differs in any way. Clients add defaults and empty objects, which must not count as a change.
-    private static void KeepEquivalentParts(TaskSpec task, TaskSpec stored)
+    private static void KeepEquivalentParts(TaskSpec task, ServiceSpec service)
     {
-        (TaskSpec wanted, TaskSpec had) = (WithDefaults(task), WithDefaults(stored));
+        TaskSpec stored = service.Task;
+        (TaskSpec wanted, TaskSpec had) = (WithDefaults(task, service), WithDefaults(stored, service));
         if (wanted.Container is not null && wanted.Container.Equals(had.Container))
         {
             task.Container = stored.Container.Clone();
@@ -49,9 +50,10 @@ internal static class ServiceSpecs
         task.Placement = wanted.Placement.Equals(had.Placement) ? stored.Placement?.Clone() : task.Placement;
     }
 
-    private static TaskSpec WithDefaults(TaskSpec task)
+    // The defaults depend on the service's labels and mode.
+    private static TaskSpec WithDefaults(TaskSpec task, ServiceSpec service)
     {
-        TaskSpec full = ServiceDefaults.Interpolate(new() { Task = task }).Task;
+        TaskSpec full = ServiceDefaults.Interpolate(new(service) { Task = task }).Task;
         full.Resources.Limits ??= new();
         full.Resources.Reservations ??= new();
         if (full.Container is { } container)

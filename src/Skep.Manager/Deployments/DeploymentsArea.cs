@@ -25,6 +25,7 @@ public sealed class DeploymentsArea
         Stacks = manager.AddService(new StacksService(store, tasks.Fleet, why, time, manager.Logger<StacksService>())
         {
             PullImage = storage.NodeVolumes.PullAsync,
+            SearchDirectories = storage.NodeVolumes.FindDirectoriesAsync,
             RefreshVolumes = storage.NodeVolumes.RefreshAsync,
         });
         manager.AddLeaderLoops(

@@ -46,7 +46,7 @@ public sealed class NodesArea
 
         Broker = new(store, time, manager.Logger<ConnectionBroker>());
         Connections = manager.AddService(new TaskConnectionsService(Broker, transport.BytesOf, time));
-        manager.AddLeaderLoops(Broker, new GuiRunReaperLoop(store, time, manager.Logger<GuiRunReaperLoop>()));
+        manager.AddLeaderLoops(Broker, new RunReaperLoop(store, time, manager.Logger<RunReaperLoop>()));
 
         UsageKeeper = new(store, time, manager.Logger<UsageKeeper>());
         Usage = manager.AddService(new UsageService(store, () => UsageKeeper.Kept));

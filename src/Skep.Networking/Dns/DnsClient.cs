@@ -1,4 +1,5 @@
 using Skep.Networking.Model;
+using Skep.Specs;
 
 namespace Skep.Networking.Dns;
 
@@ -6,6 +7,11 @@ namespace Skep.Networking.Dns;
 /// <param name="Networks">In the order in which they are searched.</param>
 internal sealed record DnsClient(string TaskId, ClientNetwork[] Networks, OtherNames OtherNames)
 {
+    public string ServiceId { get; private init; } = "";
+
+    /// <summary>Empty for none.</summary>
+    public string Stack { get; private init; } = "";
+
     /// <summary>Null for a task without overlay networks, or with one that this node does not support.</summary>
     public static DnsClient? Of(SwarmTask task)
     {
@@ -23,7 +29,11 @@ internal sealed record DnsClient(string TaskId, ClientNetwork[] Networks, OtherN
         OtherNames others = task.Spec?.Container?.DnsConfig?.Nameservers.Count > 0 ? OtherNames.Refuse
             : attachments.All(static a => a.Network.IsInternal) ? OtherNames.NotFound
             : OtherNames.Forward;
-        return attachments.Count == 0 ? null : new(task.Id, [.. attachments.Select(ClientNetwork.Of)], others);
+        return attachments.Count == 0 ? null : new(task.Id, [.. attachments.Select(ClientNetwork.Of)], others)
+        {
+            ServiceId = task.ServiceId,
+            Stack = StackLabels.StackOf(task.ServiceAnnotations) ?? "",
+        };
     }
 }
 
@@ -44,9 +54,15 @@ internal enum OtherNames
 internal sealed record ClientNetwork(
     string Id, string Name, UInt128 Source, (UInt128 First, UInt128 Last) IPv4, (UInt128 First, UInt128 Last)? IPv6)
 {
+    /// <summary>The client's IPv6 address on the network.</summary>
+    public UInt128? SourceIPv6 { get; private init; }
+
     public static ClientNetwork Of(Attachment a) => new(
         a.Network.Id, DnsName.Canonical(a.Network.Name), AddressBits.Of(a.IPv4), AddressBits.Of(a.Network.IPv4.Range),
-        a.Network.IPv6 is { } six ? AddressBits.Of(six.Range) : null);
+        a.Network.IPv6 is { } six ? AddressBits.Of(six.Range) : null)
+    {
+        SourceIPv6 = a.IPv6 is { } own ? AddressBits.Of(own) : null,
+    };
 
     public bool Contains(UInt128 address) =>
         (address >= IPv4.First && address <= IPv4.Last) || (IPv6 is var (first, last) && address >= first && address <= last);

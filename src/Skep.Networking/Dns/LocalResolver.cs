@@ -44,7 +44,7 @@ internal static class LocalResolver
     {
         int capacity = query.IsForAddress ? response.AddressCapacity : 0;
         UInt128[] addresses = ArrayPool<UInt128>.Shared.Rent(capacity);
-        int? count = index.Resolve(client.Networks, name, query.Type == RecordType.Aaaa, addresses.AsSpan(0, capacity));
+        int? count = index.Resolve(client, name, query.Type == RecordType.Aaaa, addresses.AsSpan(0, capacity));
         foreach (UInt128 address in addresses.AsSpan(0, Math.Min(count ?? 0, capacity)))
         {
             response.AddAddress(address);

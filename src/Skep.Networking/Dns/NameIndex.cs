@@ -16,31 +16,18 @@ internal sealed class NameIndex(Random random)
 
     public void Remove(EndpointEntry entry) => Replace(entry.Key, null);
 
-    /// <summary>Resolves a canonical name on the first of the networks that has it. NAME takes precedence over NAME.NETWORK.</summary>
+    /// <summary>
+    /// Resolves a canonical name. The names of services come before host names, and the client's stack comes before others. Among
+    /// equals, NAME takes precedence over NAME.NETWORK, and then the first network that has it.
+    /// </summary>
     /// <inheritdoc cref="NetworkNames.Resolve" path="/returns"/>
-    public int? Resolve(ClientNetwork[] networks, ReadOnlySpan<char> name, bool ipv6, Span<UInt128> addresses)
+    public int? Resolve(DnsClient client, ReadOnlySpan<char> name, bool ipv6, Span<UInt128> addresses)
     {
+        var services = new NameSearch(client, client.Networks[0], ipv6, Hostnames: false, OwnStackOnly: false);
         lock (_lock)
         {
-            foreach (ClientNetwork network in networks)
-            {
-                if (_networks.GetValueOrDefault(network.Id)?.Resolve(name, ipv6, addresses, random) is { } count)
-                {
-                    return count;
-                }
-            }
-
-            foreach (ClientNetwork network in networks)
-            {
-                int dot = name.Length - network.Name.Length - 1;
-                if (dot > 0 && name[dot] == '.' && name.EndsWith(network.Name, StringComparison.Ordinal)
-                    && _networks.GetValueOrDefault(network.Id)?.Resolve(name[..dot], ipv6, addresses, random) is { } count)
-                {
-                    return count;
-                }
-            }
-
-            return null;
+            return ResolveOwnStackFirst(services, name, addresses)
+                ?? ResolveOwnStackFirst(services with { Hostnames = true }, name, addresses);
         }
     }
 
@@ -51,6 +38,38 @@ internal sealed class NameIndex(Random random)
             return _networks.GetValueOrDefault(network.Id)?.NameOf(address);
         }
     }
+
+    private int? ResolveOwnStackFirst(NameSearch search, ReadOnlySpan<char> name, Span<UInt128> addresses)
+    {
+        int? own = search.Client.Stack.Length > 0 ? ResolveOnNetworks(search with { OwnStackOnly = true }, name, addresses) : null;
+        return own ?? ResolveOnNetworks(search, name, addresses);
+    }
+
+    private int? ResolveOnNetworks(NameSearch search, ReadOnlySpan<char> name, Span<UInt128> addresses)
+    {
+        foreach (ClientNetwork network in search.Client.Networks)
+        {
+            if (ResolveOn(search with { Network = network }, name, addresses) is { } count)
+            {
+                return count;
+            }
+        }
+
+        foreach (ClientNetwork network in search.Client.Networks)
+        {
+            int dot = name.Length - network.Name.Length - 1;
+            if (dot > 0 && name[dot] == '.' && name.EndsWith(network.Name, StringComparison.Ordinal)
+                && ResolveOn(search with { Network = network }, name[..dot], addresses) is { } count)
+            {
+                return count;
+            }
+        }
+
+        return null;
+    }
+
+    private int? ResolveOn(NameSearch search, ReadOnlySpan<char> name, Span<UInt128> addresses) =>
+        _networks.GetValueOrDefault(search.Network.Id)?.Resolve(search, name, addresses, random);
 
     private void Replace(string key, NameOwner? owner)
     {

@@ -33,14 +33,32 @@ internal sealed class NameOwner
 
     public bool IsServingTask { get; private init; }
 
+    /// <summary>A service's stack; empty for none, and for a task.</summary>
+    public string Stack { get; private init; } = "";
+
+    /// <summary>Whether it is a service with one task.</summary>
+    public bool HasOneTask { get; private init; }
+
+    /// <summary>A task's host name; empty for none.</summary>
+    public string Hostname { get; private init; } = "";
+
     /// <summary>Whether its names stand for its serving tasks, as with <c>dnsrr</c>.</summary>
     public bool IsRoundRobin => IsService && IPv4 is null && IPv6 is null;
 
     /// <summary>Null for the kinds of entries that have no names.</summary>
     public static NameOwner? Of(EndpointEntry entry) => entry switch
     {
-        { Service: { } s } => new(s.NetworkId, s.ServiceId, [s.Name, .. s.Aliases], s.VirtualIps) { IsService = true },
-        { Task: { } t } => new(t.NetworkId, t.ServiceId, [t.Name, .. t.Aliases], t.Addresses) { IsServingTask = t.Serving },
+        { Service: { } s } => new(s.NetworkId, s.ServiceId, [s.Name, .. s.Aliases], s.VirtualIps)
+        {
+            IsService = true,
+            Stack = s.Stack,
+            HasOneTask = s.HasOneTask,
+        },
+        { Task: { } t } => new(t.NetworkId, t.ServiceId, [t.Name, .. t.Aliases], t.Addresses)
+        {
+            IsServingTask = t.Serving,
+            Hostname = DnsName.Canonical(t.Hostname),
+        },
         _ => null,
     };
 

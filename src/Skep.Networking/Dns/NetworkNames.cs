@@ -6,10 +6,14 @@ internal sealed class NetworkNames
     private const string TasksPrefix = "tasks.";
 
     private readonly Dictionary<string, List<NameOwner>> _byName = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<NameOwner>> _byHostname = new(StringComparer.Ordinal);
     private readonly Dictionary<UInt128, List<NameOwner>> _byAddress = [];
 
     // Independent of the services' entries, which may arrive after their tasks'.
     private readonly Dictionary<(string ServiceId, bool IPv6), AddressPool> _serving = [];
+
+    // By the service's ID.
+    private readonly Dictionary<string, string> _stacks = [];
     private int _owners;
 
     public bool IsEmpty => _owners == 0;
@@ -20,6 +24,16 @@ internal sealed class NetworkNames
         foreach (string name in owner.Names)
         {
             _byName.AddTo(name, owner);
+        }
+
+        if (owner.Hostname.Length > 0)
+        {
+            _byHostname.AddTo(owner.Hostname, owner);
+        }
+
+        if (owner.IsService)
+        {
+            _stacks[owner.ServiceId] = owner.Stack;
         }
 
         AddAddress(owner, ipv6: false);
@@ -34,6 +48,12 @@ internal sealed class NetworkNames
             _byName.RemoveFrom(name, owner);
         }
 
+        _byHostname.RemoveFrom(owner.Hostname, owner);
+        if (owner.IsService)
+        {
+            _stacks.Remove(owner.ServiceId);
+        }
+
         RemoveAddress(owner, ipv6: false);
         RemoveAddress(owner, ipv6: true);
     }
@@ -43,31 +63,70 @@ internal sealed class NetworkNames
 
     /// <summary>Writes as many of a name's addresses as fit, in random order.</summary>
     /// <returns>How many addresses the name has in that family; null if the name does not exist.</returns>
-    public int? Resolve(ReadOnlySpan<char> name, bool ipv6, Span<UInt128> addresses, Random random)
+    public int? Resolve(in NameSearch search, ReadOnlySpan<char> name, Span<UInt128> addresses, Random random)
     {
-        Dictionary<string, List<NameOwner>>.AlternateLookup<ReadOnlySpan<char>> byName = _byName.GetAlternateLookup<ReadOnlySpan<char>>();
-        if (byName.TryGetValue(name, out List<NameOwner>? owners))
+        List<NameOwner>? hosts = Find(_byHostname, name);
+        if (search.Hostnames)
         {
-            return Draw(owners, tasks: false, ipv6, addresses, random);
+            return Draw(hosts, search, tasks: false, addresses, random);
         }
 
-        return name.StartsWith(TasksPrefix, StringComparison.Ordinal) && byName.TryGetValue(name[TasksPrefix.Length..], out owners)
-            && owners.Exists(static owner => owner.IsService)
-            ? Draw(owners, tasks: true, ipv6, addresses, random)
-            : null;
+        List<NameOwner>? owners = Find(_byName, name);
+        if (owners is not null && hosts is not null && AreStarting(hosts, owners))
+        {
+            return Draw(hosts, search, tasks: false, addresses, random);
+        }
+
+        return owners is null && name.StartsWith(TasksPrefix, StringComparison.Ordinal)
+            ? Draw(Find(_byName, name[TasksPrefix.Length..]), search, tasks: true, addresses, random)
+            : Draw(owners, search, tasks: false, addresses, random);
     }
 
-    private int Draw(List<NameOwner> owners, bool tasks, bool ipv6, Span<UInt128> addresses, Random random)
+    private static List<NameOwner>? Find(Dictionary<string, List<NameOwner>> names, ReadOnlySpan<char> name) =>
+        names.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out List<NameOwner>? owners) ? owners : null;
+
+    // A service's name is often also the host name of its task. Its virtual IP refuses connections until that task is healthy, and the
+    // members of a cluster become healthy only after they have reached each other.
+    private bool AreStarting(List<NameOwner> hosts, List<NameOwner> owners)
     {
-        int total = 0;
-        foreach (NameOwner owner in owners)
+        if (owners is not [{ IsService: true } service] || IsServed(service))
         {
-            total += CountOf(owner, tasks, ipv6, out _);
+            return false;
         }
 
-        if (total == 0)
+        foreach (NameOwner host in hosts)
         {
-            return 0;
+            if (host.ServiceId != service.ServiceId)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private bool IsServed(NameOwner service) => _serving.ContainsKey((service.ServiceId, false));
+
+    // Null if none of the owners is part of the search.
+    private int? Draw(List<NameOwner>? owners, in NameSearch search, bool tasks, Span<UInt128> addresses, Random random)
+    {
+        if (owners is null)
+        {
+            return null;
+        }
+
+        int? found = null;
+        foreach (NameOwner owner in owners)
+        {
+            if (ShareOf(owner, search, tasks) is { } share)
+            {
+                found = (found ?? 0) + share.Count;
+            }
+        }
+
+        if (found is not (> 0 and int total))
+        {
+            return found;
         }
 
         // Systematic sampling: each owner gets its share of the response, so all addresses are equally likely, and none is visited
@@ -77,15 +136,16 @@ internal sealed class NetworkNames
         int start = 0;
         foreach (NameOwner owner in owners)
         {
-            position += (long)CountOf(owner, tasks, ipv6, out AddressPool? pool) * addresses.Length;
+            Share share = ShareOf(owner, search, tasks) ?? default;
+            position += (long)share.Count * addresses.Length;
             int end = (int)(position / total);
-            if (pool is not null)
+            if (share.Pool is not null)
             {
-                pool.Draw(addresses[start..end], random);
+                share.Pool.Draw(addresses[start..end], random);
             }
             else if (end > start)
             {
-                addresses[start] = owner.Address(ipv6)!.Address;
+                addresses[start] = share.Address!.Value;
             }
 
             start = end;
@@ -95,16 +155,24 @@ internal sealed class NetworkNames
         return total;
     }
 
-    // The owner contributes either the pool of its serving tasks, or its own address.
-    private int CountOf(NameOwner owner, bool tasks, bool ipv6, out AddressPool? pool)
+    // Null if the owner is not part of the search.
+    private Share? ShareOf(NameOwner owner, in NameSearch search, bool tasks)
     {
-        pool = null;
-        if (tasks || owner.IsRoundRobin)
+        if ((tasks && !owner.IsService) || (search.OwnStackOnly && _stacks.GetValueOrDefault(owner.ServiceId) != search.Client.Stack))
         {
-            return owner.IsService && _serving.TryGetValue((owner.ServiceId, ipv6), out pool) ? pool.Count : 0;
+            return null;
         }
 
-        return owner.Address(ipv6) is null ? 0 : 1;
+        // A task must be able to bind its service's name, and to check its own health under that name.
+        bool isOwnService = owner.IsService && owner.ServiceId == search.Client.ServiceId;
+        if (!tasks && isOwnService && (owner.HasOneTask || !IsServed(owner)))
+        {
+            return new Share(null, search.OwnAddress);
+        }
+
+        return tasks || owner.IsRoundRobin
+            ? new Share(_serving.GetValueOrDefault((owner.ServiceId, search.IPv6)), null)
+            : new Share(null, owner.Address(search.IPv6)?.Address);
     }
 
     private void AddAddress(NameOwner owner, bool ipv6)
@@ -143,5 +211,11 @@ internal sealed class NetworkNames
                 _serving.Remove((owner.ServiceId, ipv6));
             }
         }
+    }
+
+    /// <summary>What one owner contributes to a response: the pool of its serving tasks, one address, or nothing.</summary>
+    private readonly record struct Share(AddressPool? Pool, UInt128? Address)
+    {
+        public int Count => Pool?.Count ?? (Address is null ? 0 : 1);
     }
 }

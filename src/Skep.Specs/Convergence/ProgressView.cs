@@ -156,8 +156,8 @@ public sealed class ProgressView
             || node is { Status.State: NodeStatus.Types.State.Ready, Spec.Availability: not NodeSpec.Types.Availability.Drain };
 
         // With restarts left, a global service has not given up on the node. It does not want a task there any more.
-        RestartPolicy? policy = last.Spec?.Restart;
-        bool restartsAlways = policy is null or { Condition: Condition.Any, MaxAttempts: 0 };
+        bool restartsAlways =
+            ServiceDefaults.RestartConditionAfter(last) == Condition.Any && last.Spec?.Restart is not { MaxAttempts: > 0 };
         return hasEndedItself && hasNode && !(IsGlobal && !IsJob && restartsAlways) && _snapshot.UpToDate.Contains(last.Id)
             ? new(name, last, HasFinished(last) ? SlotState.Exited : SlotState.GivenUp, IsOutdated: false, tasks)
             : null;
@@ -165,7 +165,7 @@ public sealed class ProgressView
 
     // Compose files often have a service that does its work, exits with 0 and is not restarted.
     private bool HasFinished(SwarmTask task) =>
-        task.Status?.State == TaskState.Complete && ServiceDefaults.RestartConditionOf(task.Spec) != Condition.Any && !HasClients;
+        task.Status?.State == TaskState.Complete && ServiceDefaults.RestartConditionAfter(task) != Condition.Any && !HasClients;
 
     private SlotState ConditionOf(SwarmTask task, List<SwarmTask> slot)
     {
@@ -179,6 +179,7 @@ public sealed class ProgressView
             TaskState.Complete when HasFinished(task) => SlotState.Exited,
             > TaskState.Running => SlotState.Restarting,
             TaskState.Running when !IsJob && TaskReplacement.IsAdvisedIn(error) => SlotState.Differs,
+            TaskState.Starting when error == TaskErrors.NotHealthyYet => SlotState.Starting,
             TaskState.Starting or TaskState.Running when error.Length > 0 => SlotState.Impaired,
             TaskState.Running => task.DesiredState == state ? SlotState.Done : SlotState.Starting,
             <= TaskState.Pending when error.Length > 0 => SlotState.Unschedulable,

@@ -15,7 +15,11 @@ public sealed record ServiceLabel(
     LabelPermission Permission = LabelPermission.None,
     bool ReplacesTasks = false,
     bool NeedsNode = false,
-    Func<string, string?>? Validate = null);
+    Func<string, string?>? Validate = null)
+{
+    /// <summary>The first release that has it, such as 0.3.</summary>
+    public string Release => $"0.{Math.Max(Level, LabelLevel.Initial) + 1}";
+}
 
 /// <summary>The permission that a label needs.</summary>
 public enum LabelPermission
@@ -37,4 +41,7 @@ public enum LabelPermission
 
     /// <summary>The permission to use the secret that the value names.</summary>
     Secret,
+
+    /// <summary>The permissions to change the program of the service that the value names.</summary>
+    Service,
 }

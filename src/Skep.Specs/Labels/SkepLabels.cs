@@ -36,6 +36,15 @@ public readonly struct SkepLabels
     /// <summary>The value of <see cref="BindNode"/> that lets the next task choose the node again.</summary>
     public const string AnyNode = "any";
 
+    /// <summary>The value of <see cref="Defaults"/> that deployments set.</summary>
+    public const string OfCompose = "compose";
+
+    /// <summary>The value of <see cref="Defaults"/> that turns them off.</summary>
+    public const string OfSwarm = "swarm";
+
+    /// <summary>The value of <see cref="Pull"/>.</summary>
+    public const string Never = "never";
+
     private static readonly List<ServiceLabel> Rows = [];
 
     // A new label needs one row here, at a level above those of the last release, and one in docs/reference/labels.md.
@@ -140,8 +149,7 @@ public readonly struct SkepLabels
     /// <summary>The name of the secret with the key and certificate chain for the hosts of the service's routes.</summary>
     public static readonly ServiceLabel RouteCertificate = Row(new(
         "skep.route-certificate", Level: 2, LabelPermission.Secret,
-        Validate: static value => value.Length is > 0 and <= 64 && value.All(static c => char.IsAsciiLetterOrDigit(c) || "-_.".Contains(c))
-            ? null
+        Validate: static value => IsName(value) ? null
             : "label skep.route-certificate: expected the name of a secret that holds the key and the certificate chain in PEM"));
 
     /// <summary>The cron expression of a scheduled job.</summary>
@@ -159,6 +167,51 @@ public readonly struct SkepLabels
     public static readonly ServiceLabel Autoscale = Row(new(
         "skep.autoscale", Level: 2, Validate: static value => ErrorOf("skep.autoscale", value, AutoscalePolicy.Parse)));
 
+    /// <summary>Gives the service <see cref="ComposeDefaults"/>. A deployment sets it on a new service.</summary>
+    public static readonly ServiceLabel Defaults = Row(new(
+        "skep.defaults", Level: 0, ReplacesTasks: true,
+        Validate: static value => value is OfCompose or OfSwarm ? null
+            : $"label skep.defaults is {UserText.Quote(UserText.Short(value))}: expected {OfCompose} or {OfSwarm}"));
+
+    /// <summary>The namespaces of the node that the containers share.</summary>
+    public static readonly ServiceLabel HostNamespaces = Row(new(
+        "skep.host-namespaces", Level: 3, LabelPermission.Administrator, ReplacesTasks: true, NeedsNode: true,
+        Validate: static value => ListLabel.Validate("skep.host-namespaces", value, ParseNamespace)));
+
+    /// <summary>The engine's runtime for the containers, such as <c>nvidia</c>.</summary>
+    public static readonly ServiceLabel Runtime = Row(new(
+        "skep.runtime", Level: 3, LabelPermission.Administrator, ReplacesTasks: true, NeedsNode: true,
+        Validate: static value => IsName(value) ? null
+            : $"label skep.runtime is {UserText.Quote(UserText.Short(value))}: expected the name of a runtime of the engine"));
+
+    /// <summary>The rules of the containers' device cgroup.</summary>
+    public static readonly ServiceLabel DeviceRules = Row(new(
+        "skep.device-rules", Level: 3, LabelPermission.Administrator, ReplacesTasks: true, NeedsNode: true,
+        Validate: static value => ListLabel.Validate("skep.device-rules", value, DeviceRuleSyntax.Parse)));
+
+    /// <summary>The GPUs and like devices that the containers request from their engine.</summary>
+    public static readonly ServiceLabel DeviceRequests = Row(new(
+        "skep.device-requests", Level: 3, LabelPermission.Administrator, ReplacesTasks: true, NeedsNode: true,
+        Validate: static value => ListLabel.Validate("skep.device-requests", value, DeviceRequest.Parse)));
+
+    /// <summary>Keeps nodes from pulling the image from a registry.</summary>
+    public static readonly ServiceLabel Pull = Row(new(
+        "skep.pull", Level: 3, NeedsNode: true,
+        Validate: static value => value == Never ? null
+            : $"label skep.pull is {UserText.Quote(UserText.Short(value))}: expected {Never}; without the label, nodes pull the image"));
+
+    /// <summary>The name of the service whose network namespace the containers join.</summary>
+    public static readonly ServiceLabel NetworkOf = Row(new(
+        "skep.network-of", Level: 3, LabelPermission.Service, ReplacesTasks: true, NeedsNode: true,
+        Validate: static value => IsName(value) ? null
+            : $"label skep.network-of is {UserText.Quote(UserText.Short(value))}: expected the name of a service of the same stack"));
+
+    /// <summary>
+    /// Marks the job of <c>swarmctl stack run</c>, and names the service whose settings it has. Its task starts when a client has
+    /// attached, and the job is removed when that has ended.
+    /// </summary>
+    public static readonly ServiceLabel Run = Row(new("skep.run", Level: 3, NeedsNode: true));
+
     private readonly Annotations? _annotations;
     private readonly int _recorded;
 
@@ -171,11 +224,12 @@ public readonly struct SkepLabels
     public static int Level { get; } = Rows.Max(static label => label.Level);
 
     /// <summary>The labels that <see cref="HostOptions"/> writes. A task must not start without them.</summary>
-    public static IReadOnlyList<ServiceLabel> HostOptionLabels { get; } = [Privileged, Devices, SecurityOpt, Ports];
+    public static IReadOnlyList<ServiceLabel> HostOptionLabels { get; } =
+        [Privileged, Devices, SecurityOpt, Ports, HostNamespaces, Runtime, DeviceRules, DeviceRequests, Pull, NetworkOf];
 
     /// <summary>The labels that have their own flags and their own lines in a service's summary.</summary>
     public static IReadOnlyList<ServiceLabel> FlagLabels { get; } =
-        [.. HostOptionLabels, Route, RouteCertificate, Schedule, TimeZone, Canary, Autoscale];
+        [Privileged, Devices, SecurityOpt, Ports, Route, RouteCertificate, Schedule, TimeZone, Canary, Autoscale];
 
     /// <summary>The share; <see cref="RolePaths.None"/> without one.</summary>
     public string Share => this[Role] ?? RolePaths.None;
@@ -214,6 +268,15 @@ public readonly struct SkepLabels
     /// <summary>The security options in the label. <see cref="HostOptions.SecurityOptionsOf"/> returns all of a container's.</summary>
     public IReadOnlyList<string> SecurityOptions => ListLabel.Parse(this[SecurityOpt], ParseSecurityOption);
 
+    /// <summary>The entries of <see cref="HostNamespaces"/>.</summary>
+    public IReadOnlyList<string> SharedNamespaces => ListLabel.Parse(this[HostNamespaces], ParseNamespace);
+
+    /// <summary>The entries of <see cref="DeviceRules"/>.</summary>
+    public IReadOnlyList<string> DeviceCgroupRules => ListLabel.Parse(this[DeviceRules], DeviceRuleSyntax.Parse);
+
+    /// <summary>The entries of <see cref="DeviceRequests"/>.</summary>
+    public IReadOnlyList<DeviceRequest> RequestedDevices => ListLabel.Parse(this[DeviceRequests], DeviceRequest.Parse);
+
     /// <summary>The ports that are published on one address.</summary>
     public IReadOnlyList<BoundPort> BoundPorts => ListLabel.Parse(this[Ports], BoundPort.Parse);
 
@@ -221,8 +284,9 @@ public readonly struct SkepLabels
     public IReadOnlyList<RouteEntry> Routes => ListLabel.Parse(this[Route], RouteEntry.Parse);
 
     /// <summary>What a node must allow.</summary>
-    public HostAccess HostAccess => (IsPrivileged ? HostAccess.Privileged : 0) | (this[Devices] is null ? 0 : HostAccess.Devices)
-        | (this[SecurityOpt] is null ? 0 : HostAccess.SecurityOptions);
+    public HostAccess HostAccess => ((this[Privileged] ?? this[HostNamespaces]) is null ? 0 : HostAccess.Privileged)
+        | ((this[Devices] ?? this[DeviceRules] ?? this[DeviceRequests]) is null ? 0 : HostAccess.Devices)
+        | ((this[SecurityOpt] ?? this[Runtime]) is null ? 0 : HostAccess.SecurityOptions);
 
     /// <summary>A host option that the spec requests, but that is not in effect; null if there is none.</summary>
     public ServiceLabel? InactiveHostOption
@@ -323,6 +387,11 @@ public readonly struct SkepLabels
             return $"label {label} is {UserText.Quote(UserText.Short(value))}: {e.Reason}";
         }
     }
+
+    private static bool IsName(string value) =>
+        value.Length is > 0 and <= 64 && value.All(static c => char.IsAsciiLetterOrDigit(c) || "-_.".Contains(c));
+
+    private static string ParseNamespace(string entry) => Scalars.ParseChoice(entry, ["cgroup", "ipc", "pid", "uts"]);
 
     private static string ParseSecurityOption(string entry) =>
         entry == SecurityOptionSyntax.CustomSeccomp ? entry : SecurityOptionSyntax.Parse(entry);

@@ -13,6 +13,11 @@ public static class FileKeys
         (Labels + "skep.devices", "devices"),
         (Labels + "skep.security-opt", "security_opt"),
         (Labels + "skep.ports", "ports"),
+        (Labels + "skep.runtime", "runtime"),
+        (Labels + "skep.device-rules", "device_cgroup_rules"),
+        (Labels + "skep.device-requests", "gpus"),
+        (Labels + "skep.pull", "pull_policy"),
+        (Labels + "skep.network-of", "network_mode"),
 
         // Skep reads these from `labels` and from `deploy.labels`, and the spec does not say which it was.
         (Labels + "skep", "label skep"),

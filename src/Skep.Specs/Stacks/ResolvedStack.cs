@@ -41,6 +41,7 @@ public sealed class ResolvedStack
 
     private readonly StackObjects _cluster;
     private readonly Action<ServiceSpec, ServiceSpec?>? _pinImage;
+    private readonly bool _hasComposeDefaults;
     private readonly ILookup<(Type, string), IStoreObject> _versions;
     private readonly HashSet<(Type, string)> _takenNames;
     private readonly Dictionary<(Type, string), IStoreObject> _declared = [];
@@ -53,10 +54,15 @@ public sealed class ResolvedStack
     /// <param name="pinImage">
     /// Pins a spec to one of the cluster's images, given the stored spec. Without it, a reference that is not pinned counts as a change.
     /// </param>
-    public ResolvedStack(DeployStackRequest request, StackObjects cluster, Action<ServiceSpec, ServiceSpec?>? pinImage = null)
+    /// <param name="chooseNode">Chooses the node for services that begin to share a network namespace. Without it, they get none.</param>
+    public ResolvedStack(
+        DeployStackRequest request,
+        StackObjects cluster,
+        Action<ServiceSpec, ServiceSpec?>? pinImage = null,
+        Func<List<ServiceSpec>, string?>? chooseNode = null)
     {
         StackSpec stack = request.Stack;
-        (_cluster, _pinImage) = (cluster, pinImage);
+        (_cluster, _pinImage, _hasComposeDefaults) = (cluster, pinImage, stack.HasComposeDefaults);
         _versions = cluster.Members.OrderBy(NumberOf).ToLookup(static stored => KeyOf(stored.GetType(), DeclaredNameOf(stored)));
         IStoreObject[] declared =
         [
@@ -68,10 +74,14 @@ public sealed class ResolvedStack
         Objects = [.. declared.Select(Resolve)];
         List<ServiceSpec> specs = [.. stack.Services.Select(static service => service.Spec?.Clone() ?? new())];
         VolumeGroups.AddConnected(specs);
+
+        // The job of swarmctl stack run is in the stack only while it runs, and deployments leave it alone.
+        List<Service> members = [.. cluster.Members.OfType<Service>().Where(static s => SkepLabels.Of(s)[SkepLabels.Run] is null)];
+        NodeId = StackNodes.Apply(specs, request.NodeId, members, chooseNode);
         Services = [.. stack.Services.Zip(specs, (service, spec) => Resolve(service, spec, specs))];
 
         HashSet<string> names = new([.. Services.Select(static s => s.Name), .. stack.InactiveServices], StringComparer.OrdinalIgnoreCase);
-        UndeclaredServices = [.. cluster.Members.OfType<Service>().Where(s => !names.Contains(StackObjects.NameOf(s)))];
+        UndeclaredServices = members.FindAll(s => !names.Contains(StackObjects.NameOf(s)));
         PrunedFiles =
         [
             .. cluster.Members.Where(stored => request.Prune && stored is Secret or Config && !_external.ContainsKey(stored.Id)
@@ -102,6 +112,9 @@ public sealed class ResolvedStack
 
     /// <summary>If the request prunes: the stack's stored secrets and configs that the spec neither declares nor uses.</summary>
     public IReadOnlyList<IStoreObject> PrunedFiles { get; }
+
+    /// <summary>The ID of the node on which the whole stack is kept; null for none.</summary>
+    public string? NodeId { get; }
 
     /// <summary>Identifies the stored specs that the result depends on.</summary>
     public string Fingerprint { get; }
@@ -240,6 +253,10 @@ public sealed class ResolvedStack
         {
             spec = KeptSettings.Merge(spec, holder.Spec, declared.KeepsReplicas, _pinImage, stack);
             return new(declared, spec, holder, null, missing);
+        }
+        if (_hasComposeDefaults)
+        {
+            spec.Annotations?.Labels.TryAdd(SkepLabels.Defaults.Name, SkepLabels.OfCompose);
         }
         VolumeGroups.AddShared(spec, null, stack);
         _pinImage?.Invoke(spec, null);

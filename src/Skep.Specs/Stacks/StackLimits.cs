@@ -15,6 +15,9 @@ public static class StackLimits
     /// <summary>The maximum number of dependencies of all services together.</summary>
     public const int MaxDependencies = 10_000;
 
+    /// <summary>The maximum number of project directories that are bound or copied.</summary>
+    public const int MaxDirectories = 500;
+
     /// <summary>The maximum size of a stack. Managers accept requests of up to 4 MiB.</summary>
     public const int MaxBytes = 3584 * 1024;
 
@@ -32,6 +35,7 @@ public static class StackLimits
         Limit(Math.Max(stack.Services.Count, stack.InactiveServices.Count), MaxServices, "services", Split);
         Limit(stack.Networks.Count + stack.Secrets.Count + stack.Configs.Count, MaxObjects, "networks, secrets and configs", Split);
         Limit(stack.Services.Sum(static s => s.DependsOn.Count), MaxDependencies, "dependencies", "remove the indirect ones");
+        Limit(stack.Directories.Count, MaxDirectories, "project directories", Split);
         Limit(stack.CalculateSize(), MaxBytes, "bytes", "create large configs separately and declare them as external");
     }
 

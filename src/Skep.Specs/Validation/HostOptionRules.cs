@@ -48,8 +48,8 @@ public static class HostOptionRules
     /// <summary>Why a cluster cannot admit a host option: one of its managers would store it without effect. Null if it can.</summary>
     public static string? WhyNotAdmitted(ServiceLabel label, IEnumerable<Node> nodes) =>
         nodes.FirstOrDefault(n => n is { Role: NodeRole.Manager, Description: not null } && LabelLevel.Of(n) < label.Level) is { } manager
-            ? $"the option in label {label.Name} needs Skep 0.3 or later on all managers, and {ObjectNames.Of(manager)} does not support "
-                + "it: upgrade the manager, or remove the option"
+            ? $"the option in label {label.Name} needs Skep {label.Release} or later on all managers, and {ObjectNames.Of(manager)} does "
+                + "not support it: upgrade the manager, or remove the option"
             : null;
 
     /// <summary>
@@ -84,6 +84,7 @@ public static class HostOptionRules
                 $"several devices have the path {UserText.Short(twice.Key)} in the container: give each its own path");
         }
         CheckPorts(spec.Endpoint, labels.BoundPorts, errors);
+        SharedNetworkRules.Check(spec, errors);
     }
 
     private static void CheckPorts(EndpointSpec? endpoint, IReadOnlyList<BoundPort> bound, SpecErrors errors)

@@ -158,7 +158,7 @@ public static class ServiceWarnings
 
     // Also catches a typo in the prefix, such as skpe.role, if the rest is the name of a label.
     private static IEnumerable<string> UnknownLabels(ServiceSpec spec) => (spec.Annotations?.Labels.Keys ?? []).Where(static key =>
-        !SkepLabels.All.Any(label => label.Name == key)
+        key != StackLabels.Node && !SkepLabels.All.Any(label => label.Name == key)
         && (key.StartsWith(SkepLabels.Prefix, StringComparison.OrdinalIgnoreCase)
             || (key.Split('.', 2) is [{ Length: <= 5 } prefix, var rest] && SkepLabels.All.Any(l => l.Name == SkepLabels.Prefix + rest)
                 && (EditDistance.Of(prefix, "skep") == 1 || prefix.Order().SequenceEqual("ekps")))));

@@ -110,7 +110,7 @@ internal static class ClusterUpgradeCommand
             return;
         }
         ListServicesResponse all = await s.Control.ListServicesAsync(new(), cancellationToken: ct);
-        if (DowngradeCheck.WhyRefused(all.Services) is { } refusal)
+        if ((DowngradeCheck.WhyRefused(all.Services) ?? DowngradeCheck.WhyUnsupported(all.Services)) is { } refusal)
         {
             throw new UserException(refusal);
         }

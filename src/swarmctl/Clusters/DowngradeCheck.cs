@@ -11,6 +11,7 @@ namespace Swarmctl.Clusters;
 internal static partial class DowngradeCheck
 {
     private const int MaxShown = 10;
+    private const int LevelOfEarlierRelease = 2;
 
     /// <summary>Whether the package's file name, such as skep_0.3.0_amd64.deb, is that of such a release.</summary>
     public static bool IgnoresPins(string path) =>
@@ -28,6 +29,21 @@ internal static partial class DowngradeCheck
         return "that release would restart services without their data, because it ignores their pins. Change them first, in their "
             + $"compose files too, or mark caches with the label {SkepLabels.Volumes.Name}={SkepLabels.PerNode}:\n  "
             + string.Join("\n  ", fixes.Take(MaxShown)) + more;
+    }
+
+    /// <returns>Null if no service has a setting that the release would ignore.</returns>
+    public static string? WhyUnsupported(IEnumerable<Service> services)
+    {
+        List<string> names =
+        [
+            .. services.Select(static service => service.Spec)
+                .Where(static spec => FixedAddresses.Of(spec).Any()
+                    || SkepLabels.GrantedBy(spec).Any(static granted => granted.Label.Level > LevelOfEarlierRelease))
+                .Select(static spec => spec.Annotations.Name).Order(StringComparer.Ordinal),
+        ];
+        return names.Count == 0 ? null
+            : "that release would run services without their fixed addresses, shared networks, pull policy or host options. Remove these "
+                + $"settings first from {UserText.List(names)}";
     }
 
     private static IEnumerable<string> FixesFor(ServiceSpec spec)

@@ -27,7 +27,6 @@ internal static partial class RunCommand
     private const int MaxNameLength = 40;
 
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan CleanUpTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly Argument<string[]> Words = CommandFactory.Words("image [command...] | command...");
 
@@ -60,17 +59,7 @@ internal static partial class RunCommand
         await RemoveLeftoversAsync(s, ct);
         Service service = (await s.Control.CreateServiceAsync(
             new() { Spec = await SpecAsync(s, words, ct) }, cancellationToken: ct)).Service;
-        using var watchdog = RunWatchdog.Start(s.Connection.Socket, service.Id);
-        try
-        {
-            await FollowAsync(s, display, service, ct);
-        }
-        finally
-        {
-            // Also after an interrupt.
-            using var timeout = new CancellationTokenSource(CleanUpTimeout);
-            await RemoveAsync(s, service.Id, timeout.Token);
-        }
+        await TemporaryService.UseAsync(s, service.Id, () => FollowAsync(s, display, service, ct));
     }
 
     private static async Task<ServiceSpec> SpecAsync(Session s, string[] words, CancellationToken ct)
@@ -166,24 +155,8 @@ internal static partial class RunCommand
             IReadOnlyList<SwarmTask> tasks = await TaskWatch.TasksAsync(s, service.Id, ct);
             if (tasks.Count > 0 && tasks.All(static t => t.Status?.State > TaskState.Running))
             {
-                await RemoveAsync(s, service.Id, ct);
+                await TemporaryService.RemoveAsync(s, service.Id, ct);
             }
-        }
-    }
-
-    private static async Task RemoveAsync(Session s, string serviceId, CancellationToken ct)
-    {
-        try
-        {
-            await s.Control.RemoveServiceAsync(new() { ServiceId = serviceId }, cancellationToken: ct);
-        }
-        catch (RpcException e) when (e.StatusCode == StatusCode.NotFound)
-        {
-            // Somebody has removed it.
-        }
-        catch (Exception e) when (e is RpcException or OperationCanceledException)
-        {
-            s.Errors.WriteLine($"Warning: the service could not be removed: {e.Message}; remove it with 'swarmctl service rm {serviceId}'");
         }
     }
 

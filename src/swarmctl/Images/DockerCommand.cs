@@ -14,13 +14,11 @@ internal sealed class DockerCommand
     /// <exception cref="UserException">The command is not installed.</exception>
     public DockerCommand(CommandEnvironment around, string purpose)
     {
-        // By default, .NET would search the working directory first, where anybody may have put such a program.
-        string program = OperatingSystem.IsWindows() ? "docker.exe" : "docker";
         _around = around;
-        _path = (around.Variable("PATH") ?? "").Split(Path.PathSeparator).Where(Path.IsPathFullyQualified)
-            .Select(directory => Path.Combine(directory, program)).FirstOrDefault(File.Exists)
-            ?? throw new UserException($"docker was not found in $PATH; it is needed to {purpose}");
+        _path = Find(around) ?? throw new UserException($"docker was not found in $PATH; it is needed to {purpose}");
     }
+
+    public static bool IsInstalled(CommandEnvironment around) => Find(around) is not null;
 
     /// <summary>Starts it without a shell, with pipes for its output.</summary>
     /// <param name="configure">Changes the redirections or the environment.</param>
@@ -48,4 +46,12 @@ internal sealed class DockerCommand
     /// <param name="timeout">How long a read may wait.</param>
     public Stream Read(string[] arguments, string failure, TimeSpan timeout, CancellationToken ct) =>
         new DockerOutput(Start(arguments), failure, timeout, _around.Time, ct);
+
+    // By default, .NET would search the working directory first, where anybody may have put such a program.
+    private static string? Find(CommandEnvironment around)
+    {
+        string program = OperatingSystem.IsWindows() ? "docker.exe" : "docker";
+        return (around.Variable("PATH") ?? "").Split(Path.PathSeparator).Where(Path.IsPathFullyQualified)
+            .Select(directory => Path.Combine(directory, program)).FirstOrDefault(File.Exists);
+    }
 }

@@ -59,11 +59,12 @@ internal static class ComposeFlags
 
     /// <summary>The specs of the stack. Null if the files have errors; the command has then failed.</summary>
     /// <param name="builds">Receives the images to build; null to ignore the key <c>build</c>.</param>
-    public static StackSpec? ReadStack(Session s, List<ImageBuild>? builds)
+    public static async Task<StackSpec?> ReadStackAsync(Session s, List<ImageBuild>? builds, CancellationToken ct)
     {
         var problems = new Problems();
         (ComposeProject? project, DiskFiles files) = Read(s, GivenName(s), problems);
-        StackSpec? stack = project is null ? null : StackTranslator.Translate(project, files, problems, builds);
+        StackSpec? stack = project is null ? null
+            : StackTranslator.Translate(project, files, problems, builds, await StackDirectories.FindAsync(s, project, ct));
         Print(s, problems.All);
         return stack;
     }

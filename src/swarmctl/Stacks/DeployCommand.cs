@@ -1,6 +1,10 @@
 using System.CommandLine;
 using Grpc.Core;
+using Skep.Api;
 using Skep.Compose.Translation;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.Specs.Validation;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
@@ -14,11 +18,16 @@ internal static class DeployCommand
 {
     public const string Name = "deploy";
 
+    // Every leader that deploys stacks checks the labels up to this level itself.
+    private const int LevelWithFirstStacks = 2;
+
     private static readonly Option<bool> Prune = new("--prune") { Description = "Remove the stack's services that are not in the files" };
     private static readonly Option<bool> NoBuild = new("--no-build")
     {
         Description = "Ignore the key build, and use the images that the cluster or a registry already has",
     };
+    private static readonly Option<string> Node = CommonFlags.Text(
+        "--node", "Keep all services on this node, also in later deployments; \"any\" ends that", "node");
     private static readonly Option<bool> Detach = new("--detach", "-d")
     {
         Description = "Return once the deployment has started, instead of following it",
@@ -29,11 +38,12 @@ internal static class DeployCommand
 
     public static Command Plan() => CommandFactory.Make(
         "plan", "Show what a deployment would do, and change nothing; images are neither built nor pushed", ShowPlanAsync,
-        [ComposeFlags.Name, .. ComposeFlags.All, Prune, NoBuild, .. StackImages.Flags]);
+        [ComposeFlags.Name, .. ComposeFlags.All, Prune, Node, StackDirectories.Flag, NoBuild, .. StackImages.Flags]);
 
     public static Command Deploy() => CommandFactory.Make(
         Name, "Build and push a stack's images, deploy or update it, and follow the deployment", DeployAsync,
-        [ComposeFlags.Name, .. ComposeFlags.All, Prune, NoBuild, .. StackImages.Flags, Detach, Quiet, Timeout]).Alias("up");
+        [ComposeFlags.Name, .. ComposeFlags.All, Prune, Node, StackDirectories.Flag, NoBuild, .. StackImages.Flags, Detach, Quiet, Timeout])
+        .Alias("up");
 
     private static async Task ShowPlanAsync(Session s, CancellationToken ct)
     {
@@ -72,10 +82,15 @@ internal static class DeployCommand
             plan = await RequestPlanAsync(s, request, ct);
         }
         GetStackResponse? stack = null;
+        List<string> copied = [];
         if (!s.HasFailed)
         {
             PlanText.Write(isSilent ? TextWriter.Null : s.Output, name, plan);
             await s.Output.FlushAsync(ct);
+            copied = await DirectoryCopies.RunAsync(s, DirectoryCopies.In(plan.Directories), ct);
+        }
+        if (!s.HasFailed)
+        {
             request.Fingerprint = plan.Fingerprint;
             DeployStackResponse started = await StartAsync(s, request, ct);
             PlanText.WriteProblems(s, request.Stack, plan = started.Plan);
@@ -87,6 +102,11 @@ internal static class DeployCommand
         {
             WriteJson(s, plan, stack);
         }
+        if (stack is null && copied.Count > 0)
+        {
+            s.Fail($"stack {name} was not deployed, but its copies stay; to delete them: swarmctl volume rm {string.Join(' ', copied)}");
+            return;
+        }
         await ConcludeAsync(s, name, stack, isSilent ? TextWriter.Null : s.Output, ct);
     }
 
@@ -96,13 +116,50 @@ internal static class DeployCommand
     {
         List<ImageBuild>? images = s.Flags.GetValue(NoBuild) ? null : [];
         request.Prune = s.Flags.GetValue(Prune);
-        if ((request.Stack = ComposeFlags.ReadStack(s, images)) is not { } stack)
+        if ((request.Stack = await ComposeFlags.ReadStackAsync(s, images, ct)) is not { } stack)
         {
             return null;
         }
         StackBuilds? builds = images is { Count: > 0 } ? new(s, stack, images) : null;
         await StackImages.ApplyAsync(s, stack, builds, ct);
+        request.NodeId = await NodeIdAsync(s, ct);
+        await RequireManagersAsync(s, request, ct);
+        DirectoryCopies.Check(s, DirectoryCopies.In(stack.Directories), ct);
         return (request, await RequestPlanAsync(s, request, ct), builds);
+    }
+
+    private static async Task<string> NodeIdAsync(Session s, CancellationToken ct) => s.Flags.GetValue(Node) switch
+    {
+        _ when !s.Has(Node) => "",
+        null or "" => throw new UserException($"{Node.Name} is empty: expected a node, or {SkepLabels.AnyNode}"),
+        SkepLabels.AnyNode => SkepLabels.AnyNode,
+        var name => (await s.LiveNodeAsync(name, ct)).Id,
+    };
+
+    // A leader of an earlier release would ignore these settings, and run the tasks without them.
+    private static async Task RequireManagersAsync(Session s, DeployStackRequest request, CancellationToken ct)
+    {
+        ServiceLabel? newest = request.Stack.Services.SelectMany(static service => SkepLabels.GrantedBy(service.Spec))
+            .Select(static granted => granted.Label).FirstOrDefault(static label => label.Level > LevelWithFirstStacks);
+        bool hasNode = request.NodeId is not ("" or SkepLabels.AnyNode);
+        bool hasAddress = request.Stack.Services.Any(static service => FixedAddresses.Of(service.Spec).Any());
+        if (newest is null && !hasNode && !hasAddress)
+        {
+            return;
+        }
+        IEnumerable<Docker.Swarmkit.V1.Node> nodes = await s.Names.AllNodesAsync(ct);
+        if (newest is not null && HostOptionRules.WhyNotAdmitted(newest, nodes) is { } why)
+        {
+            throw new UserException(why);
+        }
+        if (hasNode && nodes.FindManagerWithout(Feature.StackNodes) is { } old)
+        {
+            throw new UserException($"{Node.Name} needs Skep 0.4 or later on all managers: upgrade {ObjectNames.Of(old)}");
+        }
+        if (hasAddress && FixedAddresses.WhyUnsupported(nodes) is { } unsupported)
+        {
+            throw new UserException(unsupported);
+        }
     }
 
     private static async Task<StackPlan> RequestPlanAsync(Session s, DeployStackRequest request, CancellationToken ct)

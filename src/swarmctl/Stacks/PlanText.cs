@@ -50,7 +50,13 @@ internal static class PlanText
                 output.WriteLine("            " + PlannedChange.Describe(change));
             }
         }
-        WriteVolumes(output, plan.Volumes);
+        if (plan.NodeId.Length > 0)
+        {
+            output.WriteLine(OneLine.Of($"The whole stack stays on {plan.NodeName}."));
+        }
+        WriteDirectories(output, plan.Directories);
+        HashSet<string> copies = [.. DirectoryCopies.In(plan.Directories).Select(static copy => copy.Volume)];
+        WriteVolumes(output, [.. plan.Volumes.Where(volume => !copies.Contains(volume.Name))]);
         WriteFit(output, [.. plan.Objects.Select(static x => x.Plan).Where(static x => x.Fit is not null)], plan.Volumes);
 
         string[] Count(Action action, string what) => plan.Objects.Count(x => x.Action == action) is > 0 and int n ? [$"{n} {what}"] : [];
@@ -64,7 +70,26 @@ internal static class PlanText
         _ => "",
     };
 
-    private static void WriteVolumes(TextWriter output, IReadOnlyList<PlannedVolume> volumes)
+    private static void WriteDirectories(TextWriter output, IReadOnlyList<ProjectDirectory> directories)
+    {
+        if (directories.Count > 0)
+        {
+            output.WriteLine("Directories:");
+        }
+        foreach (ProjectDirectory directory in directories)
+        {
+            string use = directory.Kind switch
+            {
+                ProjectDirectory.Types.Kind.Bind => $"binds {directory.Path} on {directory.NodeName}, where its tasks stay",
+                ProjectDirectory.Types.Kind.Copy =>
+                    $"copied once into volume {directory.Volume} on {directory.NodeName}, where its tasks stay",
+                _ => $"is the volume {directory.Volume}",
+            };
+            output.WriteLine(OneLine.Of($"  {directory.Name}: {use}"));
+        }
+    }
+
+    private static void WriteVolumes(TextWriter output, List<PlannedVolume> volumes)
     {
         if (volumes.Count > 0)
         {

@@ -31,6 +31,7 @@ internal static class StackCommands
             "ps", "List the tasks of a stack", ListTasksAsync,
             [ComposeFlags.Name, TaskHistory.Filter, TaskHistory.Quiet, .. ComposeFlags.ForName]),
         RemoveStackCommand.Make(),
+        RunInStackCommand.Make(),
         CommandFactory.Make(
             "services", "List the services of a stack", ListServicesAsync,
             [ComposeFlags.Name, ServiceList.Filter, ServiceList.Quiet, .. ComposeFlags.ForName]),

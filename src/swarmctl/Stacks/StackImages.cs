@@ -2,6 +2,7 @@ using System.CommandLine;
 using Docker.Swarmkit.V1;
 using Skep.Specs;
 using Skep.Specs.Flags;
+using Skep.Specs.Labels;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
@@ -31,8 +32,9 @@ internal static class StackImages
             .ToDictionary(static x => x.Spec.Annotations.Name, static x => x.Spec.Task?.Container?.Image);
         Dictionary<string, ContainerSpec.Types.PullOptions?> logins = [];
         List<(ServiceSpec, string?)> toResolve = [];
-        foreach (ServiceSpec spec in stack.Services.Select(static x => x.Spec))
+        foreach (StackService service in stack.Services)
         {
+            ServiceSpec spec = service.Spec;
             if (spec.Task?.Container is not { } container || !ImageReference.TryParse(container.Image, out ImageReference? image))
             {
                 continue;
@@ -46,7 +48,11 @@ internal static class StackImages
                     : container.Image;
                 continue;
             }
-            if (mode != "always" && image.Digest is null && ImagePin.HasTagOf(present, image))
+            if (SkepLabels.Requested(spec)[SkepLabels.Pull] is not null)
+            {
+                continue;
+            }
+            if ((mode != "always" || service.KeepsDigest) && image.Digest is null && ImagePin.HasTagOf(present, image))
             {
                 container.Image = present;
             }

@@ -33,13 +33,20 @@ internal static class ImportCommand
         string path = TextOf(s, From) is { Length: > 0 } given ? given
             : throw new UserException("--from is missing: expected a directory or a tar archive");
         int strip = StripComponentsOf(s);
+        request.NodeId = await NodeIdAsync(s, RestoreCommand.Node, ct);
+        await FinishAsync(s, await SendAsync(s, request, path, strip, ct), ct);
+    }
+
+    /// <summary>Starts an import, and sends its files. The operation may not have ended yet.</summary>
+    public static async Task<VolumeOperation> SendAsync(
+        Session s, RestoreVolumeRequest request, string path, int stripComponents, CancellationToken ct)
+    {
         try
         {
-            using ImportSource source = await ImportSource.OpenAsync(s, path, strip, ct);
-            request.NodeId = await NodeIdAsync(s, RestoreCommand.Node, ct);
+            using ImportSource source = await ImportSource.OpenAsync(s, path, stripComponents, ct);
             VolumeOperation operation = await CallAsync(s, (c, options) => c.RestoreAsync(request, options), ct);
             await UploadAsync(s, operation, source, ct);
-            await FinishAsync(s, operation, ct);
+            return operation;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException or ZstdSharp.ZstdException)
         {
@@ -62,7 +69,8 @@ internal static class ImportCommand
         var writing = Task.Run(() => Write(source, pipe.Writer, ending.Token), CancellationToken.None);
         try
         {
-            await new VolumeTransfer(s, operation).UploadAsync(pipe.Reader.AsStream(), ct);
+            using var progress = new ImportProgress(s, operation.Volumes[0], source.SizeBytes);
+            await new VolumeTransfer(s, operation).UploadAsync(pipe.Reader.AsStream(), ct, progress.Add);
         }
         finally
         {

@@ -10,6 +10,9 @@ namespace Swarmctl.Volumes;
 /// <param name="archive">Null for a directory.</param>
 internal sealed class ImportSource(Action<Stream, CancellationToken> send, Stream? archive) : IDisposable
 {
+    /// <summary>Roughly how much it sends.</summary>
+    public long SizeBytes { get; private init; } = archive?.Length ?? 0;
+
     public static async Task<ImportSource> OpenAsync(Session s, string path, int stripComponents, CancellationToken ct)
     {
         if (Directory.Exists(path))
@@ -43,7 +46,7 @@ internal sealed class ImportSource(Action<Stream, CancellationToken> send, Strea
         }
         long size = TreeSender.Measure(path, ct);
         long before = TreeSender.Fingerprint(path, ct);
-        return new(Send, archive: null);
+        return new(Send, archive: null) { SizeBytes = size };
 
         // A copy of a running database's files is corrupt.
         void Send(Stream output, CancellationToken token)

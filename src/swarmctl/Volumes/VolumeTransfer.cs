@@ -13,7 +13,9 @@ internal sealed class VolumeTransfer(Session s, VolumeOperation operation)
 {
     public Task DownloadAsync(Stream output, CancellationToken ct) => RunAsync(token => ReceiveAsync(output, token), ct);
 
-    public Task UploadAsync(Stream content, CancellationToken ct) => RunAsync(token => SendAsync(content, token), ct);
+    /// <param name="sent">Receives the size of each chunk.</param>
+    public Task UploadAsync(Stream content, CancellationToken ct, Action<int>? sent = null) =>
+        RunAsync(token => SendAsync(content, sent, token), ct);
 
     // The transfer returns false if the managers have ended it. The operation is polled meanwhile, which also notices a frozen manager.
     private async Task RunAsync(Func<CancellationToken, Task<bool>> transfer, CancellationToken ct)
@@ -74,7 +76,7 @@ internal sealed class VolumeTransfer(Session s, VolumeOperation operation)
     }
 
     // The last message follows only if all of the content could be read, and a file has proved authentic.
-    private async Task<bool> SendAsync(Stream content, CancellationToken ct)
+    private async Task<bool> SendAsync(Stream content, Action<int>? sent, CancellationToken ct)
     {
         using var connection = new ControlConnection(s.Connection.Address, s.Around.WarnOfStale);
         using AsyncClientStreamingCall<VolumeData, UploadVolumeResponse> call =
@@ -88,6 +90,7 @@ internal sealed class VolumeTransfer(Session s, VolumeOperation operation)
                 read = content.Read(buffer);
                 await call.RequestStream.WriteAsync(
                     new() { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, read)), IsLast = read == 0 }, ct);
+                sent?.Invoke(read);
             }
         }
         finally

@@ -306,11 +306,7 @@ public sealed class A_translated_service
     }
 
     [Theory]
-    [InlineData("pull_policy: never", "a node may pull")]
-    [InlineData("ipc: host", "use shm_size")]
-    [InlineData("runtime: runsc", "\"runsc\" is not supported")]
-    [InlineData("cgroup: host", "\"host\" is not supported")]
-    [InlineData("network_mode: 'container:vpn'", "cannot share a network namespace")]
+    [InlineData("ipc: 'container:db'", "cannot share this namespace")]
     [InlineData("devices: [nvidia.com/gpu=all]", "absolute paths")]
     [InlineData("security_opt: ['seccomp=none.json']", "cannot read ./none.json")]
     [InlineData("mem_limit: 1k", "at least 4MiB")]

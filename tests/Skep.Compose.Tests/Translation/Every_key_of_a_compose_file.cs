@@ -44,7 +44,11 @@ public sealed class Every_key_of_a_compose_file
             devices: [{source: /dev/a, target: /dev/b, permissions: r}]
             security_opt: [no-new-privileges]
             isolation: default
-            runtime: runc
+            runtime: nvidia
+            pid: host
+            uts: host
+            device_cgroup_rules: ["c 188:* rwm"]
+            gpus: [{driver: nvidia, count: 1, capabilities: [utility]}, {device_ids: [GPU-1]}]
             ipc: private
             cgroup: private
             cgroupns_mode: private
@@ -88,7 +92,14 @@ public sealed class Every_key_of_a_compose_file
               rollback_config: *update
               resources:
                 limits: {cpus: 1, memory: 1g, pids: 9}
-                reservations: {cpus: 1, memory: 8m, generic_resources: [{discrete_resource_spec: {kind: gpu, value: 1}}]}
+                reservations:
+                  cpus: 1
+                  memory: 8m
+                  generic_resources: [{discrete_resource_spec: {kind: gpu, value: 1}}]
+                  devices: [{driver: nvidia, count: 1, capabilities: [gpu]}, {device_ids: [GPU-1], capabilities: [gpu]}]
+          resolver:
+            image: unbound
+            networks: {back: {ipv4_address: 10.1.0.53, ipv6_address: "fd00::53"}}
           agent:
             image: agent
             network_mode: bridge
@@ -106,7 +117,9 @@ public sealed class Every_key_of_a_compose_file
             attachable: true
             enable_ipv4: true
             enable_ipv6: true
-            ipam: {driver: default, config: [{subnet: 10.1.0.0/16, ip_range: 10.1.1.0/24, gateway: 10.1.0.9, aux_addresses: {a: 10.1.0.8}}]}
+            ipam:
+              driver: default
+              config: [{subnet: 10.1.0.0/16, ip_range: 10.1.1.0/24, gateway: 10.1.0.9, aux_addresses: {a: 10.1.0.8}}, {subnet: "fd00::/64"}]
           edge: {external: true}
         volumes:
           data: {name: d, driver: local, driver_opts: {type: nfs}, labels: {a: b}}

@@ -21,14 +21,14 @@ internal sealed record Translated(StackSpec? Result, IReadOnlyList<ComposeProble
 
     public List<string> Warnings => Messages(areErrors: false);
 
-    public static Translated Of(string yaml, ProjectFiles? files = null)
+    public static Translated Of(string yaml, ProjectFiles? files = null, DirectoryFacts? directories = null)
     {
         files = (files ?? new()).With("compose.yaml", yaml);
         var problems = new Problems();
         ComposeProject? project = ComposeReader.Read(new(files, files.Directory) { Name = "shop" }, problems);
         Assert.True(project is not null, string.Join('\n', problems.All));
         var own = new Problems();
-        return new(StackTranslator.Translate(project, files, own), own.All);
+        return new(StackTranslator.Translate(project, files, own, builds: null, directories), own.All);
     }
 
     /// <summary>Translates a service "web" with these keys, which begin in line 4.</summary>

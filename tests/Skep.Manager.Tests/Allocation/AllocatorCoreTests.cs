@@ -148,6 +148,30 @@ public sealed class AllocatorCoreTests : IDisposable
     }
 
     [Fact]
+    public async Task A_fixed_address_is_kept_from_others_and_is_shared_only_by_the_tasks_of_one_slot()
+    {
+        var subnet = new IPAMConfig { Subnet = "10.5.0.0/29", Reserved = { ["skep.fixed.10.5.0.2"] = "10.5.0.2" } };
+        await HaveAsync(Net("net").With(n => n.Spec.Ipam = new() { Configs = { subnet } }), Service("web"), Service("dns"));
+        await HaveAsync(On("net", NewTask("first", "web")));
+        await AllocateAsync();
+        await HaveAsync(Fixed("old", "dns"));
+        await AllocateAsync();
+
+        await HaveAsync(Fixed("new", "dns"), Fixed("rival", "web"));
+        await AllocateAsync();
+
+        string[] tasks = ["first", "old", "new"];
+        Assert.Equal(["10.5.0.3/29", "10.5.0.2/29", "10.5.0.2/29"], tasks.Select(id => Get<SwarmTask>(id).Networks[0].Addresses[0]));
+        Assert.Contains("is in use", Get<SwarmTask>("rival").Status.Err, StringComparison.Ordinal);
+
+        static SwarmTask Fixed(string id, string service) => NewTask(id, service).With(static task =>
+        {
+            task.Slot = 1;
+            task.Spec.Networks.Add(new NetworkAttachmentConfig { Target = "net", Addresses = { "10.5.0.2" } });
+        });
+    }
+
+    [Fact]
     public async Task A_subnet_that_overlaps_is_refused()
     {
         await HaveAsync(Net("a"));

@@ -22,6 +22,8 @@ internal static class ExpectedTable
         ];
         bool IsUp(SwarmTask t) => nodes[t.NodeId].Status.State != NodeStatus.Types.State.Down;
         bool IsWanted(SwarmTask t) => t.DesiredState < TaskState.Shutdown;
+        bool MayRun(SwarmTask t) => IsWanted(t) && t.DesiredState != TaskState.Ready;
+        bool IsStopping(SwarmTask t) => !IsWanted(t) && t.Status.State >= TaskState.Starting;
         bool IsServing(SwarmTask t) => t.Status.State == TaskState.Running && IsWanted(t) && IsUp(t) && !withdrawn.Contains(t.Id);
         IEnumerable<(Network Network, NetworkAttachmentConfig Config)> Attached(Service s) =>
             from config in s.Spec.Task.Networks
@@ -37,7 +39,8 @@ internal static class ExpectedTable
             SwarmTask[] members =
             [
                 .. tasks.Where(t => t.Networks.Any(a => a.Network.Id == network.Id))
-                    .OrderBy(t => (IsUp(t), IsWanted(t), t.Meta.CreatedAt.ToDateTimeOffset())).ThenBy(t => t.Id, StringComparer.Ordinal),
+                    .OrderBy(t => (IsUp(t), MayRun(t), IsStopping(t), t.Meta.CreatedAt.ToDateTimeOffset()))
+                    .ThenBy(t => t.Id, StringComparer.Ordinal),
             ];
             string[] AddressesOf(SwarmTask t) => [.. t.Networks.First(a => a.Network.Id == network.Id).Addresses.Select(Plain)];
             entries.AddRange(members
@@ -66,6 +69,7 @@ internal static class ExpectedTable
                         NetworkId = network.Id,
                         ServiceId = service.Id,
                         Name = service.Id,
+                        HasOneTask = true,
                         Aliases = { configs.SelectMany(c => c.Aliases).Distinct() },
                         VirtualIps = { service.Endpoint.VirtualIps.Where(v => v.NetworkId == network.Id).Select(v => Plain(v.Addr)) },
                     },

@@ -8,7 +8,7 @@ namespace Skep.Manager.Tests.Orchestration;
 /// <summary>The leader removes the service of a <c>gui run</c> whose command is gone.</summary>
 public sealed class Services_of_gui_run
 {
-    private static readonly double Grace = GuiRunReaper.GracePeriod.TotalSeconds;
+    private static readonly double Grace = RunReaper.GracePeriod.TotalSeconds;
 
     private readonly LittleManager _manager = new() { FateOf = static _ => Fate.FailsAfter(1) };
 

@@ -26,6 +26,12 @@ internal static class Entries
         },
     };
 
+    public static EndpointEntry With(this EndpointEntry entry, Action<EndpointEntry> change)
+    {
+        change(entry);
+        return entry;
+    }
+
     public static IEnumerable<EndpointEntry> Replicas(string network, string service, int count, int block = 100) =>
         Enumerable.Range(0, count)
             .Select(i => Replica(network, service, i, [$"10.{block}.{i >> 8}.{i & 255}", $"fd00:{block}::{i + 1:x}"]));

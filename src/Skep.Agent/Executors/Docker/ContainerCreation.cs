@@ -1,6 +1,7 @@
 using System.Net;
 using Docker.DotNet.Models;
 using Skep.Specs;
+using Skep.Specs.Labels;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -9,6 +10,8 @@ internal sealed class ContainerCreation(
     string name, SwarmTask task, ContainerWatch watch, ContainerOverlays overlays, EngineServices services)
 {
     private const int MaxWarningsChars = 1000;
+
+    private const string NotPulled = "the service's pull policy is never; load the image on this node, or run swarmctl image push";
 
     // The last request to create or start the container.
     private volatile Task _inProgress = Task.CompletedTask;
@@ -72,7 +75,9 @@ internal sealed class ContainerCreation(
     private async Task<ContainerInspectResponse> MakeAsync(CreateContainerParameters request, CancellationToken ct)
     {
         string auth = task.Spec.Container.PullOptions?.RegistryAuth ?? "";
-        string? pulled = await services.Images.ProvideAsync(task.ServiceId, task.Spec.Container.Image, auth, ct);
+        string image = task.Spec.Container.Image;
+        bool mayPull = SkepLabels.Of(task)[SkepLabels.Pull] is null || ClusterImage.Is(image);
+        string? pulled = mayPull ? await services.Images.ProvideAsync(task.ServiceId, image, auth, ct) : NotPulled;
         services.LogRotation.AddIfKnown(request.HostConfig!);
         ContainerInspectResponse container = await CreateAsync(request, pulled, ct);
         if (container.State?.Status == "created" && services.LogRotation.AddIfMissing(request.HostConfig!, container.HostConfig!))

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
@@ -8,14 +7,11 @@ using Skep.V1;
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
-/// A command in a container, run with the engine's exec API: a request that turns its connection into a stream. Without a terminal the
-/// stream has frames, as a container's log does. Source: docs.docker.com, Engine API, "Exec".
+/// A command in a container, run with the engine's exec API: a request that turns its connection into a stream.
+/// Source: docs.docker.com, Engine API, "Exec".
 /// </summary>
 internal sealed class ContainerExec : IExecProcess
 {
-    private const int HeaderBytes = 8;
-    private const int PieceBytes = 64 * 1024;
-
     private static readonly TimeSpan ExitPollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly EngineClient _engine;
@@ -62,33 +58,7 @@ internal sealed class ContainerExec : IExecProcess
 
     public async Task<int> ReadAsync(Func<bool, ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct)
     {
-        byte[] piece = new byte[PieceBytes];
-        if (_hasTerminal)
-        {
-            int read;
-            while ((read = await _stream.ReadAsync(piece, ct)) > 0)
-            {
-                await write(false, piece.AsMemory(0, read));
-            }
-        }
-        else
-        {
-            byte[] header = new byte[HeaderBytes];
-            while (await _stream.ReadAtLeastAsync(header, HeaderBytes, throwOnEndOfStream: false, ct) == HeaderBytes)
-            {
-                for (uint left = BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4)); left > 0;)
-                {
-                    int read = await _stream.ReadAsync(piece.AsMemory(0, (int)Math.Min(left, PieceBytes)), ct);
-                    if (read == 0)
-                    {
-                        throw new IOException("the engine closed the stream in the middle of a frame");
-                    }
-
-                    await write(header[0] == 2, piece.AsMemory(0, read));
-                    left -= (uint)read;
-                }
-            }
-        }
+        await _stream.ReadOutputAsync(_hasTerminal, write, ct);
 
         // The stream can end before the command does.
         JsonObject state;

@@ -6,7 +6,7 @@ using Engine = Docker.DotNet.Models;
 
 namespace Skep.Agent.Executors.Docker;
 
-/// <summary>A container's privileged mode, devices and security options.</summary>
+/// <summary>A container's privileged mode, devices, security options, runtime and namespaces of the host.</summary>
 internal static class ContainerHostOptions
 {
     public static void AddTo(Engine.HostConfig host, SwarmTask task)
@@ -31,6 +31,11 @@ internal static class ContainerHostOptions
                 }),
             ];
         }
+
+        AddNamespaces(host, labels.SharedNamespaces);
+        host.Runtime = labels[SkepLabels.Runtime]!;
+        host.DeviceCgroupRules = labels.DeviceCgroupRules is { Count: > 0 } rules ? [.. rules] : null!;
+        host.DeviceRequests = labels.RequestedDevices is { Count: > 0 } requests ? [.. requests.Select(Convert)] : null!;
 
         List<string> options = [.. HostOptions.SecurityOptionsOf(task.Spec.Container, labels)];
         if (options.Remove(SecurityOptionSyntax.UnconfinedPaths))
@@ -78,6 +83,21 @@ internal static class ContainerHostOptions
             ? $"device {failed.Source} is not available on this node ({error.Message.Split(": ")[^1]}): attach it, or constrain the "
                 + "service to the nodes that have it"
             : null;
+
+    private static void AddNamespaces(Engine.HostConfig host, IReadOnlyList<string> shared)
+    {
+        (host.CgroupnsMode, host.IpcMode, host.PidMode, host.UTSMode) = (ModeOf("cgroup"), ModeOf("ipc"), ModeOf("pid"), ModeOf("uts"));
+
+        string ModeOf(string name) => shared.Contains(name) ? "host" : null!;
+    }
+
+    private static Engine.DeviceRequest Convert(DeviceRequest request) => new()
+    {
+        Driver = request.Driver,
+        Count = request.Count,
+        DeviceIDs = [.. request.Ids],
+        Capabilities = [[.. request.Capabilities]],
+    };
 
     private static string? ModuleOf(string option) => option.Split('=', 2) switch
     {

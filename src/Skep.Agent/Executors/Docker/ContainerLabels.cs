@@ -8,6 +8,7 @@ internal static class ContainerLabels
 {
     public const string TaskId = Swarm + "task.id";
     public const string ServiceId = Swarm + "service.id";
+    public const string ServiceName = Swarm + "service.name";
     public const string StateDirectory = "io.skep.state-directory";
     private const string Swarm = "com.docker.swarm.";
 
@@ -30,7 +31,7 @@ internal static class ContainerLabels
         labels[Swarm + "task.name"] = ObjectNames.Of(task);
         labels[Swarm + "node.id"] = task.NodeId;
         labels[ServiceId] = task.ServiceId;
-        labels[Swarm + "service.name"] = task.ServiceAnnotations?.Name ?? "";
+        labels[ServiceName] = task.ServiceAnnotations?.Name ?? "";
         labels[StateDirectory] = stateDirectory;
         return labels;
     }

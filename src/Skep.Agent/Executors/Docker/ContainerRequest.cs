@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Agent.Tasks;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Engine = Docker.DotNet.Models;
 using Version = System.Version;
 
@@ -39,6 +40,7 @@ internal static class ContainerRequest
             StopTimeout = spec.StopGracePeriod is { } grace ? ContainerStop.WholeSeconds(grace.ToTimeSpan()) : null,
             Tty = spec.Tty,
             OpenStdin = spec.OpenStdin,
+            StdinOnce = SkepLabels.Of(task)[SkepLabels.Run] is not null,
             User = Given(spec.User),
             Env = [.. spec.Env, .. GenericResourceEnv.Of(task)],
             Hostname = Given(spec.Hostname),

@@ -15,6 +15,9 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
     /// <summary>The check that first made the container unhealthy. Checks while it is stopped fail for other reasons.</summary>
     public FailedHealthCheck? FailedCheck { get; private set; }
 
+    /// <summary>Whether this run of the daemon has seen the container running.</summary>
+    public bool HasSeenRunning => _containerId is not null;
+
     /// <summary>Queries the engine for the container's state.</summary>
     public async Task<Inspection> InspectAsync(CancellationToken ct)
     {
@@ -56,6 +59,9 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
 
     /// <summary>Makes the next call read the state again: the container was changed, and the event for it may still be in flight.</summary>
     public void Invalidate() => _seen = null;
+
+    /// <summary>Call it for a container that has become healthy after all.</summary>
+    public void ForgetFailedCheck() => FailedCheck = null;
 
     public void Close() => services.Events.Forget(taskId, _containerId);
 }

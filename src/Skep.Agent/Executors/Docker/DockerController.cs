@@ -33,6 +33,8 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private readonly ContainerMounts _mounts;
     private readonly ContainerCreation _creation;
     private readonly ContainerEngineApi _engineApi;
+    private readonly SharedNetwork? _sharedNetwork;
+    private readonly ContainerRun? _run;
 
     // False for a container that an earlier run of the daemon has started.
     private bool _hasRequestedStart;
@@ -50,11 +52,15 @@ internal sealed class DockerController : IController, IReachableController, IExe
         _creation = new ContainerCreation(_name, task, _watch, _overlays, services);
         _stop = new ContainerStop(_name, task.Id, _watch, services) { Grace = GraceOf(task) };
         _process = new ContainerProcess(_watch, _stop, dependencies.Network);
+        _sharedNetwork = SharedNetwork.Of(task, services);
+        _run = SkepLabels.Of(task)[SkepLabels.Run] is null ? null : new ContainerRun(_name, _watch, services);
         services.Images.Hold(this, task.ServiceId, ImageReference.InEngine(task.Spec.Container.Image));
     }
 
     /// <summary>The engine's warnings when it created the container, and this node's.</summary>
     public string Remarks => $"{_creation.Warnings} {_engineApi.Remark}".Trim();
+
+    public string? ContainerId { get; private set; }
 
     private EngineClient Engine => _services.Engine;
 
@@ -75,10 +81,16 @@ internal sealed class DockerController : IController, IReachableController, IExe
         await _engineApi.AddToAsync(request, ct);
         _mounts.AddDisplay(request);
         _overlays.AddTo(request, version);
+        if (_sharedNetwork is not null)
+        {
+            request.HostConfig!.NetworkMode = await _sharedNetwork.FindModeAsync(ct);
+        }
+
         await _overlays.ProvideAsync(ct);
         await _mounts.AddResolverAsync(request, ct);
         await _mounts.WriteFilesAsync(ct);
         ContainerInspectResponse container = await _creation.ProvideAsync(request, ct);
+        ContainerId = container.ID;
         if (ContainerLimits.Missing(request.HostConfig!, container.HostConfig!) is { } missing)
         {
             await RemoveAsync(ct);
@@ -90,7 +102,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     public async Task StartAsync(CancellationToken ct)
     {
         await _creation.SettleAsync(ct);
-        Inspection inspection = await _watch.InspectAsync(ct);
+        Inspection inspection = await RejoinNetworkAsync(await _watch.InspectAsync(ct), ct);
         if (inspection is { Container: { } created, WasStarted: false })
         {
             // The node may have been restarted with other flags since it created the container.
@@ -101,11 +113,13 @@ internal sealed class DockerController : IController, IReachableController, IExe
             await _engineApi.BeforeStartAsync(created, ct);
             await _mounts.OpenSandboxAsync(_files, ct);
             await AttachAsync(created, ct);
+            await (_run?.UntilAttachedAsync(ct) ?? Task.CompletedTask);
             await new AnonymousVolumes(created, _services).MarkStartAsync(ct);
             _hasRequestedStart = true;
             try
             {
                 _engineApi.IsAttached = await _creation.StartAsync(ct);
+                await (_run?.NoteStartAsync(ct) ?? Task.CompletedTask);
             }
             catch (EngineException e) when (_overlays.IsAddressInUse(e))
             {
@@ -150,10 +164,14 @@ internal sealed class DockerController : IController, IReachableController, IExe
             }
 
             await KeepEngineApiAsync(container, ct);
+            await RequireSharedNetworkAsync(container, ct);
             switch (container.State!.Health?.Status)
             {
                 case "healthy":
+                    _watch.ForgetFailedCheck();
                     return;
+                case "unhealthy" when IsInStartPeriod(container):
+                    throw new TaskTemporaryException(TaskErrors.NotHealthyYet);
                 case "unhealthy":
                     await ShutdownAsync(ct);
                     throw new TaskRejectedException(TaskErrors.Unhealthy);
@@ -192,6 +210,10 @@ internal sealed class DockerController : IController, IReachableController, IExe
                 {
                     throw new TaskRejectedException("the container was stopped by a shutdown of its engine or its machine");
                 }
+                if (code == 0 && await WasStoppedByRequestAsync(container, ct))
+                {
+                    throw new TaskRejectedException("the container was stopped through its engine, or by a restart of the engine");
+                }
                 if (code == 0)
                 {
                     return;
@@ -202,6 +224,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             }
 
             await KeepEngineApiAsync(container, ct);
+            await RequireSharedNetworkAsync(container, ct);
             if (container.State!.Health is { } health
                 && (health.Status == "unhealthy" || _services.UnhealthyMarks.Of(_task.Id) is not null))
             {
@@ -215,7 +238,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             // A running task may still be of use, and an upgrade alone restarts nothing. So the user decides when it is replaced.
             string? mismatch = FindMismatch(inspection);
             await _dependencies.ReportMismatchAsync(mismatch is null ? "" : $"{mismatch}. {TaskReplacement.Advise(_task)}");
-            await _watch.NextAsync(inspection, ct);
+            await _watch.NextAsync(inspection, ct, _sharedNetwork is null ? null : SharedNetwork.CheckInterval);
         }
     }
 
@@ -268,8 +291,16 @@ internal sealed class DockerController : IController, IReachableController, IExe
             ? _overlays.Address ?? TaskNetwork.AddressOf(container)
             : null;
 
-    public async Task<IExecProcess> ExecAsync(ExecRequest request, CancellationToken ct) =>
-        await ContainerExec.StartAsync(Engine, _name, request, ct);
+    public async Task<IExecProcess> ExecAsync(ExecRequest request, CancellationToken ct)
+    {
+        if (!request.Attach)
+        {
+            return await ContainerExec.StartAsync(Engine, _name, request, ct);
+        }
+
+        ContainerRun run = _run ?? throw new TaskRejectedException("only the task of swarmctl stack run can be attached to");
+        return await run.AttachAsync(request.Terminal, _task.Spec.Container.Tty, ct);
+    }
 
     public Task<PathKind> StatAsync(string path, CancellationToken ct) => _files.StatAsync(path, ct);
 
@@ -329,6 +360,37 @@ internal sealed class DockerController : IController, IReachableController, IExe
 
     private string? FindMismatch(Inspection inspection) =>
         inspection.Container is { } container ? ContainerMismatch.Find(_task, _services.Files.Mounts(_task), container) : null;
+
+    private bool IsInStartPeriod(ContainerInspectResponse container) => ComposeDefaults.HasStartPeriod(_task)
+        && _services.Options.Time.GetUtcNow() - DateTimeOffset.Parse(container.State!.StartedAt, CultureInfo.InvariantCulture)
+            < ComposeDefaults.StartPeriod;
+
+    private async Task<bool> WasStoppedByRequestAsync(ContainerInspectResponse container, CancellationToken ct) =>
+        ComposeDefaults.RestartsIfStopped(_task)
+        && await ContainerExit.WasStoppedAsync(container, GraceOf(_task), _hasRequestedStart || _watch.HasSeenRunning, _services, ct);
+
+    // The task whose network it uses may have been replaced since the container was created.
+    private async Task<Inspection> RejoinNetworkAsync(Inspection inspection, CancellationToken ct)
+    {
+        if (_sharedNetwork is null || inspection.WasStarted
+            || (inspection.Container is { } created && await _sharedNetwork.IsIntactAsync(created, ct)))
+        {
+            return inspection;
+        }
+
+        await _creation.RemoveAsync(ct);
+        await PrepareAsync(ct);
+        return await _watch.InspectAsync(ct);
+    }
+
+    private async Task RequireSharedNetworkAsync(ContainerInspectResponse container, CancellationToken ct)
+    {
+        if (_sharedNetwork is not null && !await _sharedNetwork.IsIntactAsync(container, ct))
+        {
+            await ShutdownAsync(ct);
+            throw new TaskRejectedException(_sharedNetwork.LostMessage);
+        }
+    }
 
     // A task whose socket stays dead is replaced, because it would otherwise keep an outdated view of the cluster.
     private async Task KeepEngineApiAsync(ContainerInspectResponse container, CancellationToken ct)

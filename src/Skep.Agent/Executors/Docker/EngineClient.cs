@@ -226,12 +226,12 @@ internal sealed class EngineClient : IDisposable
         ct);
 
     /// <summary>Sends a request after which its connection is a plain stream in both directions.</summary>
-    public async Task<HijackedStream> TakeOverAsync(string path, JsonObject body, CancellationToken ct)
+    public async Task<HijackedStream> TakeOverAsync(string path, JsonObject? body, CancellationToken ct)
     {
         try
         {
             return await HijackedStream.OpenAsync(
-                _options.Socket, await UriAsync(path, ct), Encoding.UTF8.GetBytes(body.ToJsonString()), ct);
+                _options.Socket, await UriAsync(path, ct), Encoding.UTF8.GetBytes(body?.ToJsonString() ?? ""), ct);
         }
         catch (Exception e) when (IsTransport(e))
         {

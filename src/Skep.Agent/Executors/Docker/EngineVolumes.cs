@@ -71,10 +71,10 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
             BindSource? inspected = isVisible ? await services.Disks.RunAsync(path, () => InspectPath(path), ct) : null;
             found.Add(inspected ?? new() { Path = path });
         }
-        if (found.Exists(static source => source.HasData))
+        if (found.Exists(static source => source.HasData || source.Kind == BindSource.Types.Kind.Other))
         {
-            Dictionary<string, string> writers = await ForeignWritersAsync(new(), ct);
-            found.ForEach(source => source.ForeignWriter = writers.GetValueOrDefault(source.Path, ""));
+            List<(string Path, string Container)> writers = await ForeignBindsAsync(isVisible, ct);
+            found.ForEach(source => source.ForeignWriter = writers.Find(w => HostBinds.IsWithin(w.Path, source.Path)).Container ?? "");
         }
         return found;
     }
@@ -190,6 +190,21 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
             await services.Engine.CallAsync((c, token) => c.Containers.InspectContainerAsync(id, token), ct);
         await new AnonymousVolumes(container, services).RemoveContainerAsync(force: false, mounted: [], ct);
         return container;
+    }
+
+    // Each path both as the container names it, and with its links resolved.
+    private async Task<List<(string Path, string Container)>> ForeignBindsAsync(bool resolvesLinks, CancellationToken ct)
+    {
+        List<(string Path, string Container)> binds = [];
+        foreach ((string path, string container) in (await ForeignWritersAsync(new(), ct)).Where(static w => w.Key.StartsWith('/')))
+        {
+            binds.Add((path, container));
+            if (resolvesLinks && await services.Disks.RunAsync(path, () => HostPath.Resolve(path), ct) is { } real)
+            {
+                binds.Add((real, container));
+            }
+        }
+        return binds;
     }
 
     // For each volume and bound path, the name of a running container that writes to it, and is not a task of this node.

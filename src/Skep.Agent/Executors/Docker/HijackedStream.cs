@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -12,6 +13,8 @@ namespace Skep.Agent.Executors.Docker;
 internal sealed class HijackedStream : NetworkStream
 {
     private const int MaxHeaderBytes = 16 * 1024;
+    private const int FrameHeaderBytes = 8;
+    private const int PieceBytes = 64 * 1024;
 
     private byte[] _early = [];
 
@@ -44,6 +47,39 @@ internal sealed class HijackedStream : NetworkStream
     }
 
     public void EndWriting() => Socket.Shutdown(SocketShutdown.Send);
+
+    /// <summary>Passes on a process's output until the stream ends. Without a terminal it has frames, as a container's log does.</summary>
+    /// <param name="write">Receives one chunk at a time; true for standard error.</param>
+    public async Task ReadOutputAsync(bool hasTerminal, Func<bool, ReadOnlyMemory<byte>, ValueTask> write, CancellationToken ct)
+    {
+        byte[] piece = new byte[PieceBytes];
+        if (hasTerminal)
+        {
+            int read;
+            while ((read = await ReadAsync(piece, ct)) > 0)
+            {
+                await write(false, piece.AsMemory(0, read));
+            }
+        }
+        else
+        {
+            byte[] header = new byte[FrameHeaderBytes];
+            while (await ReadAtLeastAsync(header, FrameHeaderBytes, throwOnEndOfStream: false, ct) == FrameHeaderBytes)
+            {
+                for (uint left = BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4)); left > 0;)
+                {
+                    int read = await ReadAsync(piece.AsMemory(0, (int)Math.Min(left, PieceBytes)), ct);
+                    if (read == 0)
+                    {
+                        throw new IOException("the engine closed the stream in the middle of a frame");
+                    }
+
+                    await write(header[0] == 2, piece.AsMemory(0, read));
+                    left -= (uint)read;
+                }
+            }
+        }
+    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {

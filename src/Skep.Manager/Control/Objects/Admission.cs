@@ -1,3 +1,4 @@
+using System.Net;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
@@ -5,6 +6,7 @@ using Skep.Api;
 using Skep.Manager.Allocation;
 using Skep.Manager.Control.Services;
 using Skep.Manager.Images;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Orchestration.Updates;
 using Skep.Manager.Routing.Claims;
@@ -62,7 +64,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
     {
         CheckName<Service>(spec.Annotations, $"{Conflict}service");
         CheckReferences(spec);
-        AttachmentRules.Check(spec, null, tx.Get<Network>, errors);
+        CheckNetworks(spec, null);
         CheckPorts(spec, null);
         CheckHostOptions(spec, null);
         CheckSchedule(spec);
@@ -105,7 +107,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
             StatusCode.Unimplemented);
 #pragma warning restore CS0612
         CheckReferences(wanted);
-        AttachmentRules.Check(wanted, had, tx.Get<Network>, errors);
+        CheckNetworks(wanted, had);
         errors.AddIf(wanted.ModeCase != had.ModeCase, "", "service mode change is not allowed", StatusCode.Unimplemented);
         bool isRenamed = wanted.Annotations?.Name != had.Annotations?.Name;
         errors.AddIf(isRenamed, "annotations.name", "renaming services is not supported", StatusCode.Unimplemented);
@@ -241,6 +243,36 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
                     $"{kind}{(missing.Count == 1 ? "" : "s")} not found: {string.Join(", ", missing)}");
             }
         }
+    }
+
+    private void CheckNetworks(ServiceSpec spec, ServiceSpec? stored)
+    {
+        AttachmentRules.Check(spec, stored, tx.Get<Network>, errors);
+        FixedAddresses.Check(spec, stored, tx.Get<Network>, (network, address) => FindHolder(spec, network, address), errors);
+        bool keepsOwner = SkepLabels.Requested(spec)[SkepLabels.NetworkOf] == SkepLabels.Requested(stored)[SkepLabels.NetworkOf]
+            && Equals(spec.Task, stored?.Task);
+        if (!keepsOwner)
+        {
+            SharedNetworkRules.CheckOwner(spec, name => tx.ByName<Service>(name)?.Spec, errors);
+        }
+    }
+
+    private string? FindHolder(ServiceSpec spec, string networkId, IPAddress address)
+    {
+        Service? holder = tx.List<Service>().FirstOrDefault(service => HasVirtualIp(service)
+            || (service.Spec.Annotations?.Name != spec.Annotations?.Name && HasForTask(service)));
+        if (holder is null)
+        {
+            return null;
+        }
+        return visible?.Allows(holder.Spec.Annotations) == false ? "another service" : $"service {holder.Spec.Annotations?.Name}";
+
+        bool HasVirtualIp(Service service) =>
+            service.Endpoint?.VirtualIps.Any(vip => vip.NetworkId == networkId && address.Equals(FixedAddresses.Parse(vip.Addr))) == true;
+
+        bool HasForTask(Service service) => FixedAddresses.Has(service.Spec, networkId, address)
+            || tx.TasksByService(service.Id).Where(static task => !task.HasEnded()).SelectMany(static task => task.Networks)
+                .Any(attached => attached.Network?.Id == networkId && attached.Addresses.Select(FixedAddresses.Parse).Contains(address));
     }
 
     private void CheckSchedule(ServiceSpec spec)

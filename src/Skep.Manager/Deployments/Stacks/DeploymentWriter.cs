@@ -52,7 +52,7 @@ internal static class DeploymentWriter
             writes.Enqueue(
                 (spec.CalculateSize(), tx => StoredDeployments.Specs.Put(tx, StoredDeployments.SpecKeyOf(deployment, step), spec)));
         }
-        writes.Enqueue((deployment.CalculateSize() + DeploymentHistory.MaxBytes, Commit));
+        writes.Enqueue((deployment.CalculateSize() + DeploymentHistory.MaxBytes + (planned.Directories?.CalculateSize() ?? 0), Commit));
         for (bool isFirst = true; writes.Count > 0; isFirst = false)
         {
             await store.UpdateAsync(tx =>
@@ -67,7 +67,7 @@ internal static class DeploymentWriter
                 {
                     writes.Dequeue().Write(tx);
                 }
-                while (writes.TryPeek(out (int Bytes, Action<WriteTransaction>) next) && tx.ChangeCount < ClusterStore.MaxChanges - 3
+                while (writes.TryPeek(out (int Bytes, Action<WriteTransaction>) next) && tx.ChangeCount < ClusterStore.MaxChanges - 4
                     && tx.SizeBytes + next.Bytes + OverheadBytes <= MaxBatchBytes);
             });
         }
@@ -83,6 +83,10 @@ internal static class DeploymentWriter
             StoredDeployments.Drafts.Remove(tx, deployment.Id);
             DeploymentHistory.Add(tx, deployment, planned.Plan);
             StoredDeployments.Put(tx, deployment);
+            if (planned.Directories is { } directories)
+            {
+                StoredDeployments.Directories.Put(tx, StoredDeployments.KeyOf(deployment.Stack), directories);
+            }
         }
     }
 

@@ -33,7 +33,7 @@ internal sealed record ServiceChange(Action Action, bool HasNewTasks = false, bo
         {
             // Every update runs a job, so a new registry login and new hints for its placement wait for the next run.
             ServiceSpec wanted = DataLabels.Copy([SkepLabels.VolumeGroup, SkepLabels.BindCreate], stored.Spec, service.Spec);
-            if (!IsSameButForLogin(wanted, stored.Spec))
+            if (!IsSameButForLogin(StackNodes.Without(wanted), StackNodes.Without(stored.Spec)))
             {
                 return new(Action.Update, HasNewTasks: true);
             }

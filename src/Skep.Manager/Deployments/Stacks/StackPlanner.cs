@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Images;
+using Skep.Manager.Pins;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Why;
 using Skep.Specs;
@@ -22,6 +23,9 @@ namespace Skep.Manager.Stacks;
 internal sealed record PlannedDeployment(
     StackPlan Plan, StoredDeployment Deployment, StoredDeployment? Previous, List<IStoreObject> Created, Dictionary<int, ServiceSpec> Specs)
 {
+    /// <summary>The new record of the stack's project directories; null if it stays.</summary>
+    public StoredDirectories? Directories { get; set; }
+
     public bool HasErrors => Plan.Errors.Count > 0 || Plan.Objects.Any(static o => o.Plan.Errors.Count > 0);
 }
 
@@ -43,6 +47,8 @@ internal sealed class StackPlanner
     private readonly ResolvedStack _stack;
     private readonly DryRun _run;
     private readonly InheritedVolumes _inherited;
+    private readonly StackPlacement _placement;
+    private readonly SharedAliases _aliases;
     private readonly PlannedDeployment _result;
     private readonly HashSet<(string Kind, string Name)> _names = [];
     private readonly Dictionary<string, string> _newNames = new(StringComparer.Ordinal);
@@ -54,10 +60,11 @@ internal sealed class StackPlanner
         string name = request.Stack.Name;
         (IStoreLists all, StoredDeployment? previous) = store.Read(view => (store.CaptureLists(), StoredDeployments.Find(view, name)));
         _objects = new(name, StoredDeployments.Objects(all));
+        _run = new(store, fleet, cluster.Now, _scope, ct) { SpecAfter = SpecAfter };
+        (_placement, _aliases) = (new(store, cluster, _scope), new(_objects, _scope));
 
         // Admission repeats the pin, and reports its errors.
-        _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())));
-        _run = new(store, fleet, cluster.Now, _scope, ct) { SpecAfter = SpecAfter };
+        _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())), ChooseNode);
         _inherited = new(_stack, _scope, new(() => _run.Found.Value.OfCompose(all.List<Node>())));
         var deployment = new StoredDeployment
         {
@@ -80,11 +87,67 @@ internal sealed class StackPlanner
         planner.PlanObjects();
         planner.PlanServices();
         planner.PlanRemovals();
+        planner.PlanNodes();
         return planner._result;
     }
 
     private ServiceSpec? SpecAfter(Service service) => _stack.Services.FirstOrDefault(s => s.Stored?.Id == service.Id)?.Spec
         ?? (_request.Prune && _stack.UndeclaredServices.Any(s => s.Id == service.Id) ? null : service.Spec);
+
+    private string? ChooseNode(List<ServiceSpec> specs) => _placement.Choose(specs, volume =>
+    {
+        FoundVolumes found = _run.Found.Value;
+        return _store.Read(view => found.CandidatesFor(view, volume, isExternal: false)).Select(static copy => copy.Node.Id);
+    });
+
+    private void PlanNodes()
+    {
+        StackPlan plan = _result.Plan;
+        var errors = new SpecErrors();
+        if (_stack.NodeId is { } nodeId)
+        {
+            (plan.NodeId, plan.NodeName) = (nodeId, _placement.NameOf(nodeId));
+            foreach (PlannedVolume volume in plan.Volumes.Where(v => v.Adopted && _scope.AllowsAll && !v.Nodes.Contains(plan.NodeName)))
+            {
+                errors.Add("node_id", $"volume {volume.Name} has its data on {volume.Nodes[0]}, not on {plan.NodeName}: choose that node");
+            }
+        }
+        _result.Directories = _store.Read(view =>
+        {
+            var directories = new DirectoryPlan(view, _request.Stack, _scope);
+            directories.Check(errors);
+            return directories.Record();
+        });
+        string? target = ChooseNodeForCopies(errors);
+        plan.Directories.Add(_request.Stack.Directories
+            .Select(d => d.Kind == ProjectDirectory.Types.Kind.Copy ? new ProjectDirectory(d) { NodeId = target ?? "" } : d)
+            .Select(d => _store.Read(view => ProjectDirectories.WithNodeName(view, d))));
+        plan.Errors.Add(errors.All);
+    }
+
+    // One node gets all copies, because services may mount any of them together.
+    private string? ChooseNodeForCopies(SpecErrors errors)
+    {
+        HashSet<string> copies =
+            [.. _request.Stack.Directories.Where(static d => d.Kind == ProjectDirectory.Types.Kind.Copy).Select(static d => d.Volume)];
+        if (copies.Count == 0)
+        {
+            return null;
+        }
+        List<ServiceSpec> users =
+        [
+            .. _stack.Services.Select(static service => service.Spec)
+                .Where(spec => spec.Task?.Container?.Mounts.Any(mount => copies.Contains(mount.Source)) == true),
+        ];
+        string names = UserText.List(users.Select(static spec => spec.Annotations?.Name ?? ""));
+        string? nodeId = ChooseNode(users);
+        errors.AddIf(
+            nodeId is null,
+            "directories",
+            $"no node can run all services that get a copied directory ({names}): check their constraints, volumes and host options, "
+            + "or copy each with swarmctl volume import --node");
+        return nodeId;
+    }
 
     private void CheckRequest()
     {
@@ -104,6 +167,10 @@ internal sealed class StackPlanner
             _stack.Services.Count == 0,
             "services",
             "the stack has no services: add one or activate a profile, or remove the stack with swarmctl stack rm");
+        if (_stack.Services.Any(static s => FixedAddresses.Of(s.Spec).Any()) && FixedAddresses.WhyUnsupported(_cluster.Nodes) is { } why)
+        {
+            errors.Add("services", why);
+        }
         CheckOwnership(errors);
         WarnAboutEarlierServices();
         _result.Plan.Errors.Add(errors.All);
@@ -235,7 +302,9 @@ internal sealed class StackPlanner
                 service.Spec.Task?.ForceUpdate += 1;
             }
             List<string> dataWarnings = _inherited.Check(service, graph.Errors[index]);
+            _placement.Check(service, _stack.NodeId, graph.Errors[index]);
             SpecPlan plan = PlanService(service, action, graph.Errors[index], isLast: index == graph.Order[^1]);
+            plan.Warnings.Add(_aliases.WarningsFor(service).Take(PlanLimits.MaxProblems));
             plan.Warnings.Add(dataWarnings.Select(static text => new SpecProblem { Field = "task.container.mounts", Message = text }));
             plan.ReplacesTasks |= action == Action.Run;
             _result.Plan.Objects.Add(new PlannedObject { Kind = "service", Action = action, Plan = plan });

@@ -28,7 +28,8 @@ internal static class StackVolumes
     /// <summary>Another service than these, existing or removed, whose data a volume may hold; null if there is none.</summary>
     public static string? OtherUser(IStoreView view, string volume, IEnumerable<Service> services) =>
         (StoredVolumes.Find(view, volume)?.Copies ?? []).SelectMany(static copy => copy.Services)
-            .Except(services.Select(static s => s.Spec.Annotations.Name), StringComparer.OrdinalIgnoreCase).FirstOrDefault();
+            .Except(services.Select(static s => s.Spec.Annotations.Name), StringComparer.OrdinalIgnoreCase)
+            .FirstOrDefault(name => !services.Any(service => OneOffJobs.IsNameOf(name, service.Spec.Annotations.Name)));
 
     /// <summary>Removes the old name of a renamed service from its volumes, whose data is now its successor's.</summary>
     public static void ForgetPredecessor(WriteTransaction tx, Service removed)

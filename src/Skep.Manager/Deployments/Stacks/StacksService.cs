@@ -39,26 +39,33 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     /// <summary>Has nodes report their volumes. It does nothing if there are no agents.</summary>
     internal Func<IEnumerable<Node>, CancellationToken, Task> RefreshVolumes { get; init; } = static (_, _) => Task.CompletedTask;
 
+    /// <summary>Asks nodes about paths. None responds if there are no agents.</summary>
+    internal FindDirectories SearchDirectories { get; init; } = static (_, _, _) => Task.FromResult(BindSearch.None);
+
+    private ProjectDirectories Directories => new(store, SearchDirectories);
+
     /// <summary>The state of each stack's latest deployment, for metrics.</summary>
     public IReadOnlyList<StackBrief> DeploymentStates() => StoredDeployments.States(store);
 
     public override async Task<StackPlan> Plan(DeployStackRequest request, ServerCallContext context)
     {
-        StackLimits.Check(request.Stack);
-        await UntilChangedNetworksAreGoneAsync(request.Stack, context.CancellationToken);
-        await AskForUnrecordedVolumesAsync(request.Stack, context.CancellationToken);
         CancellationToken ct = context.CancellationToken;
-        return await InTurnAsync(() => Task.FromResult(StackPlanner.Plan(store, fleet, why.Digest.Snapshot(), request, ct).Plan), ct);
+        List<SpecProblem> ofNodes = await PrepareAsync(request.Stack, ct);
+        StackPlan plan =
+            await InTurnAsync(() => Task.FromResult(StackPlanner.Plan(store, fleet, why.Digest.Snapshot(), request, ct).Plan), ct);
+        plan.Errors.Add(ofNodes);
+        return plan;
     }
 
     public override async Task<DeployStackResponse> Deploy(DeployStackRequest request, ServerCallContext context)
     {
-        StackLimits.Check(request.Stack);
-        await UntilChangedNetworksAreGoneAsync(request.Stack, context.CancellationToken);
-        await AskForUnrecordedVolumesAsync(request.Stack, context.CancellationToken);
         CancellationToken ct = context.CancellationToken;
-        return await InTurnAsync(() => ChangeAsync(() => DeployAsync(request, Principal.Of(context).Author, ct), ct), ct);
+        List<SpecProblem> ofNodes = await PrepareAsync(request.Stack, ct);
+        return await InTurnAsync(() => ChangeAsync(() => DeployAsync(request, ofNodes, Principal.Of(context).Author, ct), ct), ct);
     }
+
+    public override Task<FindDirectoriesResponse> FindDirectories(FindDirectoriesRequest request, ServerCallContext context) =>
+        Directories.FindAsync(request, context.CancellationToken);
 
     public override Task<GetStackResponse> Get(GetStackRequest request, ServerCallContext context)
     {
@@ -137,7 +144,19 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
 
     internal StackSweeper NewSweeper() => new(store, _gate, time, logger);
 
-    private async Task<DeployStackResponse> DeployAsync(DeployStackRequest request, string author, CancellationToken ct)
+    // Everything that waits for nodes comes before a plan's turn. Returns the errors that they have found.
+    private async Task<List<SpecProblem>> PrepareAsync(StackSpec stack, CancellationToken ct)
+    {
+        StackLimits.Check(stack);
+        await UntilChangedNetworksAreGoneAsync(stack, ct);
+        await AskForUnrecordedVolumesAsync(stack, ct);
+        const uint Code = (uint)StatusCode.FailedPrecondition;
+        List<string> errors = await Directories.InspectAsync(stack, ct);
+        return errors.ConvertAll(static text => new SpecProblem { Field = "directories", Message = text, Code = Code });
+    }
+
+    private async Task<DeployStackResponse> DeployAsync(
+        DeployStackRequest request, List<SpecProblem> ofNodes, string author, CancellationToken ct)
     {
         // The commit before this call may have resumed it on another component's thread.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -147,9 +166,14 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         {
             throw new RpcException(new(StatusCode.Aborted, "the stack has changed since the plan was made: plan it again"));
         }
+        planned.Plan.Errors.Add(ofNodes);
         if (planned.HasErrors)
         {
             return new() { Plan = planned.Plan };
+        }
+        if (store.Read(view => new DirectoryPlan(view, request.Stack, new(request.AnyLabel)).FindMissingCopy()) is { } missing)
+        {
+            throw Refusal.Precondition(missing);
         }
         planned.Deployment.Author = author;
         await DeploymentWriter.WriteAsync(store, planned);

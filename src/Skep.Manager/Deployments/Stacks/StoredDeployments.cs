@@ -24,6 +24,9 @@ internal static class StoredDeployments
     /// <summary>The networks of removed stacks that stopping tasks still use, by the network's ID.</summary>
     public static StoredKind<Empty> LeavingNetworks { get; } = new("skep.leaving-network.v1", Empty.Parser);
 
+    /// <summary>The project directories that each stack has bound, by <see cref="KeyOf"/>. They outlast the stack.</summary>
+    public static StoredKind<StoredDirectories> Directories { get; } = new("skep.project-directories.v1", StoredDirectories.Parser);
+
     public static string KeyOf(string stack) => SharedKinds.KeyOfStack(stack);
 
     public static string SpecKeyOf(StoredDeployment deployment, int step) => FormattableString.Invariant($"{deployment.Id}.{step}");

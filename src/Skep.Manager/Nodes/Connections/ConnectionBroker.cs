@@ -39,7 +39,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
     /// <exception cref="RpcException">The connection is not possible; the status gives the reason.</exception>
     internal TaskConnection Open(ConnectionRequest request, PipeWriter toClient)
     {
-        (SwarmTask task, Node? node) = Find(request.TaskId);
+        (SwarmTask task, Node? node) = Find(request);
         ConnectionRequest requested = request.Clone();
         (requested.Id, requested.TaskId) = (Ids.New(), task.Id);
         var connection = new TaskConnection(requested, task.NodeId, toClient, Time.GetUtcNow());
@@ -209,8 +209,9 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         }
     }
 
-    private (SwarmTask Task, Node? Node) Find(string taskId)
+    private (SwarmTask Task, Node? Node) Find(ConnectionRequest request)
     {
+        string taskId = request.TaskId;
         (SwarmTask? task, Node? node) = store.Read(view =>
         {
             SwarmTask? found = view.Get<SwarmTask>(taskId);
@@ -221,7 +222,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
             throw Refused(StatusCode.NotFound, $"task {taskId} not found");
         }
 
-        return task.Status?.State == TaskState.Running
+        return task.Status?.State == (request.Exec is { Attach: true } ? TaskState.Starting : TaskState.Running)
             ? (task, node)
             : throw Refused(
                 StatusCode.FailedPrecondition,
@@ -247,6 +248,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
         ConnectionRequest.KindOneofCase.Port => $"port {request.Port.Port}",
         ConnectionRequest.KindOneofCase.Copy => $"the files at {request.Copy.Path}",
         ConnectionRequest.KindOneofCase.Display => $"the windows, as {request.Display.ViewerName},",
+        _ when request.Exec.Attach => "the standard streams",
         _ => $"command {request.Exec.Command[0]}",
     };
 

@@ -142,7 +142,7 @@ public sealed class TaskConnectionsService(ConnectionBroker broker, Func<ServerC
 
     private static bool IsComplete(ConnectionRequest request) => request.TaskId.Length > 0 && request.KindCase switch
     {
-        ConnectionRequest.KindOneofCase.Exec => request.Exec.Command.Count > 0 && request.Exec.Command[0].Length > 0,
+        ConnectionRequest.KindOneofCase.Exec => request.Exec is { Attach: true } or { Command: [{ Length: > 0 }, ..] },
         ConnectionRequest.KindOneofCase.Port => request.Port.Port is > 0 and <= ushort.MaxValue,
         ConnectionRequest.KindOneofCase.Copy => request.Copy.Path.StartsWith('/'),
         ConnectionRequest.KindOneofCase.Display => request.Display.ViewerId.Length is > 0 and <= MaxNameLength

@@ -191,7 +191,8 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     };
 
     // A drain would not help against a conflict with Skep's own port, because other nodes reserve the same one.
-    private static bool HasOwnAdvice(string error) => OwnPortConflict.IsIn(error) || TaskReplacement.IsAdvisedIn(error);
+    private static bool HasOwnAdvice(string error) =>
+        OwnPortConflict.IsIn(error) || TaskReplacement.IsAdvisedIn(error) || error == TaskErrors.NotHealthyYet;
 
     private static Reason GivenUp(SwarmTask task)
     {
@@ -201,7 +202,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             + $"attempt{(policy.MaxAttempts == 1 ? "" : "s")}"
             + $"{(GoDuration.ToNanoseconds(policy.Window) > 0 ? $" within {GoDuration.Format(policy.Window)}" : "")}"
             : $"its restart condition is "
-            + $"{WireNames.Of(ServiceDefaults.RestartConditionOf(task.Spec)).ToLowerInvariant().Replace('_', '-')}";
+            + $"{WireNames.Of(ServiceDefaults.RestartConditionAfter(task)).ToLowerInvariant().Replace('_', '-')}";
         string retry = SkepLabels.Of(task).IsScheduled ? $"run {NameOf(task)}" : $"update {NameOf(task)} --force";
         return new()
         {

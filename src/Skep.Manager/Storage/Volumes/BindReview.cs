@@ -89,7 +89,14 @@ internal sealed class BindReview
             instructions.WaitReason = reason;
             return;
         }
-        ServiceData.Change(tx, _service, found => Check(found, instructions));
+
+        // A service whose spec names the node from the start has not been through Pin.
+        Dictionary<string, ulong> known = ServiceData.Of(tx, _service).Directories.Count == 0 ? DirectoriesKnownOn(tx, nodeId) : [];
+        ServiceData.Change(tx, _service, found =>
+        {
+            found.Directories.Add(known);
+            Check(found, instructions);
+        });
     }
 
     private List<string> PathsToSearch(IStoreView view)

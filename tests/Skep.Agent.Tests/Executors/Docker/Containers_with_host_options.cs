@@ -34,6 +34,30 @@ public sealed class Containers_with_host_options(EngineFixture fixture)
         Assert.Equal("3\n102400\n1777\nNoNewPrivs:\t1\n0\nmkdir: can't create directory '/tmp/d': Operation not permitted\n", output);
     }
 
+    [Fact]
+    public async Task Request_their_namespaces_runtime_and_GPUs_from_the_engine()
+    {
+        await using DockerRun run = await NodeAsync(All);
+        SwarmTask task = With("true", static spec =>
+        {
+            HostOptions.Add(spec, SkepLabels.HostNamespaces, "pid");
+            HostOptions.Add(spec, SkepLabels.Runtime, "io.containerd.runc.v2");
+            HostOptions.Add(spec, SkepLabels.DeviceRules, "c 188:* rwm");
+            HostOptions.Add(spec, SkepLabels.DeviceRequests, "capabilities=gpu+utility driver=nvidia count=2");
+        });
+
+        // It is not started, because the machine has no GPU.
+        await run.Controller(task).PrepareAsync(Within());
+
+        JsonElement host = (await InspectAsync(run, task)).GetProperty("HostConfig");
+        string[] fields = ["PidMode", "UTSMode", "Runtime", "DeviceCgroupRules"];
+        Assert.Equal(["host", "", "io.containerd.runc.v2", """["c 188:* rwm"]"""], fields.Select(field => $"{host.GetProperty(field)}"));
+        JsonElement request = host.GetProperty("DeviceRequests")[0];
+        Assert.Equal(
+            ("nvidia", 2, """[["gpu","utility"]]"""),
+            ($"{request.GetProperty("Driver")}", request.GetProperty("Count").GetInt32(), $"{request.GetProperty("Capabilities")}"));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

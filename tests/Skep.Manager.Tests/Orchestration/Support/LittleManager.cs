@@ -113,7 +113,7 @@ internal sealed partial class LittleManager
         _workers.Clear();
         Start(new Orchestrator(Store, Time, () => Ids.New(Random), Waiting));
         Start(new TaskReaper(Store, Time));
-        Start(new GuiRunReaper(Store, Time, NullLogger.Instance));
+        Start(new RunReaper(Store, Time, NullLogger.Instance));
         Start(new ConstraintEnforcer(Store, Time));
         Settle();
     }

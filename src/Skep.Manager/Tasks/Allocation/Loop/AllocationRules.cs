@@ -81,7 +81,7 @@ internal sealed class AllocationRules(PortTable ports, NetworkTable networks, Ow
                 return Refuse(task, error!);
             }
             attachment.Network = network;
-            if (owned.Take(task.Id, network, config.Addresses, out error) is not { } addresses)
+            if (owned.Take(task.Id, network, config.Addresses, out error, OwnedAddresses.SlotOf(task)) is not { } addresses)
             {
                 owned.Free(task.Id);
                 return Refuse(task, error!);

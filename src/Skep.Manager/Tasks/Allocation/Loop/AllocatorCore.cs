@@ -269,13 +269,7 @@ internal sealed class AllocatorCore
         }
         if (!_addresses.Has(task.Id))
         {
-            foreach (NetworkAttachment attachment in task.Networks)
-            {
-                foreach (string address in attachment.Addresses)
-                {
-                    _addresses.Hold(task.Id, attachment.Network?.Id ?? "", address);
-                }
-            }
+            _addresses.Hold(task);
         }
         return false;
     }

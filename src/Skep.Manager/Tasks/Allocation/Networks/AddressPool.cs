@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs;
 
 namespace Skep.Manager.Allocation;
 
@@ -12,6 +13,7 @@ internal sealed class AddressPool
     private const int MaxReleased = 4096;
 
     private readonly HashSet<UInt128> _used = [];
+    private readonly HashSet<UInt128> _setAside = [];
     private readonly LinkedList<UInt128> _releaseOrder = [];
     private readonly Dictionary<UInt128, LinkedListNode<UInt128>> _released = [];
     private readonly UInt128 _lowest;
@@ -52,8 +54,19 @@ internal sealed class AddressPool
                 pool.TryTake(number);
             }
         }
+        foreach ((string key, string address) in config.Reserved)
+        {
+            if (key.StartsWith(FixedAddresses.ReservedPrefix, StringComparison.Ordinal) && subnet.NumberOf(address) is { } number
+                && number != subnet.NumberOf(config.Gateway))
+            {
+                pool._setAside.Add(number);
+            }
+        }
         return pool;
     }
+
+    /// <summary>Whether an address is kept for a task that requests it. It is never free for others.</summary>
+    public bool IsSetAside(UInt128 address) => _setAside.Contains(address);
 
     /// <summary>Reserves a specific address.</summary>
     /// <returns>False if the address is reserved already, or is not in the subnet.</returns>
@@ -91,6 +104,10 @@ internal sealed class AddressPool
     /// <summary>Releases an address.</summary>
     public void Free(UInt128 address)
     {
+        if (IsSetAside(address))
+        {
+            return;
+        }
         _usedInRange -= _used.Remove(address) && IsInRange(address) ? 1u : 0;
         NoteRelease(address);
     }

@@ -142,13 +142,18 @@ internal sealed class NetworkTable
     {
         foreach (AddressPool pool in _entries[networkId].Pools)
         {
-            if (pool.Subnet.NumberOf(requested) is { } address && pool.TryTake(address))
+            if (pool.Subnet.NumberOf(requested) is { } address && (pool.IsSetAside(address) || pool.TryTake(address)))
             {
                 return pool.Subnet.AddressWithPrefix(address);
             }
         }
         return null;
     }
+
+    /// <summary>An address as <see cref="TakeAddress(string, string)"/> returns it; null if it is outside the subnets.</summary>
+    public string? Normalize(string networkId, string address) => _entries[networkId].Pools
+        .Select(pool => pool.Subnet.NumberOf(address) is { } number ? pool.Subnet.AddressWithPrefix(number) : null)
+        .FirstOrDefault(static normal => normal is not null);
 
     /// <summary>The error for a network without a free address of a family.</summary>
     public string DescribeExhaustion(string networkId, bool isV6)

@@ -96,7 +96,7 @@ internal sealed class SlotHistory
     /// <param name="task">A task that has ended or lost its node.</param>
     public bool MayRestart(SwarmTask task)
     {
-        RestartPolicy.Types.RestartCondition condition = ServiceDefaults.RestartConditionOf(task.Spec);
+        RestartPolicy.Types.RestartCondition condition = ServiceDefaults.RestartConditionAfter(task);
         if (condition == RestartPolicy.Types.RestartCondition.None
             || (condition == RestartPolicy.Types.RestartCondition.OnFailure && task.Observed() == TaskState.Complete))
         {

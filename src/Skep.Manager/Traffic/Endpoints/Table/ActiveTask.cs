@@ -9,6 +9,9 @@ internal sealed record ActiveTask(SwarmTask Task, bool IsNodeDown, bool IsServin
     public NetworkAttachment[] Networks { get; } =
         [.. Task.Networks.Where(static a => IsSupported(a.Network)).DistinctBy(static a => a.Network.Id)];
 
+    /// <summary>See <see cref="TaskHostnames.Of"/>.</summary>
+    public string Hostname { get; init; } = "";
+
     /// <summary>Whether a network is an overlay that Skep's nodes provide.</summary>
     public static bool IsSupported(Network? network) => OverlayNetworks.Is(network) && OverlayNetworks.WhyUnsupported(network!) is null;
 }

@@ -19,7 +19,7 @@ internal sealed class EndpointTable
     private readonly HashSet<string> _withdrawn;
 
     // Only nodes with a data path.
-    private readonly Dictionary<string, bool> _isDown = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (bool IsDown, NodeDescription? Description)> _nodes = new(StringComparer.Ordinal);
 
     // Tasks on any node and of any service, because a node may get a data path later, and a service a route.
     private readonly Dictionary<string, (SwarmTask Task, ActiveTask? Active)> _tasks = new(StringComparer.Ordinal);
@@ -110,7 +110,7 @@ internal sealed class EndpointTable
                 SetTask(task.Id, exists && IsRelevant(task) ? task : null);
                 break;
             case Node node:
-                SetNode(node.Id, exists ? NodeEntries.Of(node) : null, TaskFacts.IsUnreachable(node));
+                SetNode(node, exists ? NodeEntries.Of(node) : null);
                 break;
             case Service service:
                 _serviceEntries.SetService(service.Id, exists ? service : null);
@@ -121,15 +121,16 @@ internal sealed class EndpointTable
         }
     }
 
-    private void SetNode(string id, NodeEntry? entry, bool isDown)
+    private void SetNode(Node node, NodeEntry? entry)
     {
+        (string id, bool isDown) = (node.Id, TaskFacts.IsUnreachable(node));
         Topics.Set(Topics.Nodes, $"node/{id}", entry is null ? null : new() { Node = entry });
-        bool hadDataPath = _isDown.Remove(id, out bool wasDown);
+        bool hadDataPath = _nodes.Remove(id, out (bool IsDown, NodeDescription?) old);
         if (entry is not null)
         {
-            _isDown[id] = isDown;
+            _nodes[id] = (isDown, node.Description);
         }
-        if (hadDataPath ? entry is null || wasDown != isDown : entry is not null)
+        if (hadDataPath ? entry is null || old.IsDown != isDown : entry is not null)
         {
             foreach (string taskId in _tasksOfNode.Of(id).ToArray())
             {
@@ -151,9 +152,10 @@ internal sealed class EndpointTable
         }
         else
         {
-            if (_isDown.TryGetValue(task.NodeId, out bool isDown))
+            if (_nodes.TryGetValue(task.NodeId, out (bool IsDown, NodeDescription? Description) node))
             {
-                next = new(task, isDown, task.Observed() == TaskState.Running && task.IsWanted() && !isDown && !_withdrawn.Contains(id));
+                bool isServing = task.Observed() == TaskState.Running && task.IsWanted() && !node.IsDown && !_withdrawn.Contains(id);
+                next = new(task, node.IsDown, isServing) { Hostname = TaskHostnames.Of(task, node.Description) };
             }
             _tasks[id] = (task, next);
             _tasksOfNode.Add(task.NodeId, id);

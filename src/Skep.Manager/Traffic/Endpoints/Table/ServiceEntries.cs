@@ -85,6 +85,8 @@ internal sealed class ServiceEntries(Topics topics, PortEntries ports)
         ServiceId = service.Id,
         Name = service.Spec?.Annotations?.Name ?? "",
         Aliases = { aliases.Distinct() },
+        Stack = StackLabels.StackOf(service.Spec?.Annotations) ?? "",
+        HasOneTask = service.Spec is { } spec && NamedVolumes.HasOneTask(spec),
         VirtualIps =
         {
             EntryAddresses.OnePerFamily(

@@ -51,6 +51,7 @@ internal sealed class TaskEntries(Topics topics)
         Aliases = { active.Task.ServiceId.Length == 0 ? attachment.Aliases : [] },
         Addresses = { EntryAddresses.OnePerFamily(attachment.Addresses) },
         Serving = active.IsServing,
+        Hostname = active.Hostname,
     };
 
     private void Set(string networkId, string taskId, Claim? claim)
@@ -89,7 +90,12 @@ internal sealed class TaskEntries(Topics topics)
 
     private sealed record Claim(ActiveTask Owner, TaskEntry Entry)
     {
-        private (bool, bool, DateTimeOffset) Rank => (!Owner.IsNodeDown, Owner.Task.IsWanted(), Owner.Task.CreatedAt());
+        // A task with a fixed address keeps it until its successor may start.
+        private (bool, bool MayRun, bool IsStopping, DateTimeOffset) Rank => (
+            !Owner.IsNodeDown,
+            Owner.Task.IsWanted() && Owner.Task.DesiredState != TaskState.Ready,
+            !Owner.Task.IsWanted() && Owner.Task.Observed() >= TaskState.Starting,
+            Owner.Task.CreatedAt());
 
         public bool Outranks(Claim other) =>
             (Rank == other.Rank ? string.CompareOrdinal(Entry.TaskId, other.Entry.TaskId) : Rank.CompareTo(other.Rank)) > 0;

@@ -7,10 +7,10 @@ using Skep.Store;
 namespace Skep.Manager.Connections;
 
 /// <summary>
-/// Removes the services of <c>swarmctl gui run</c> whose command has exited. swarmctl does that itself, unless it was lost together with
-/// its machine or its network.
+/// Removes the services of <c>swarmctl gui run</c> and <c>stack run</c> whose command has exited. swarmctl does that itself, unless it was
+/// lost together with its machine or its network.
 /// </summary>
-internal sealed partial class GuiRunReaper(ClusterStore store, TimeProvider time, ILogger logger) : StoreWorker
+internal sealed partial class RunReaper(ClusterStore store, TimeProvider time, ILogger logger) : StoreWorker
 {
     /// <summary>How long swarmctl has to read the exit code and output.</summary>
     public static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(1);
@@ -56,14 +56,15 @@ internal sealed partial class GuiRunReaper(ClusterStore store, TimeProvider time
 
     private static bool HasEnded(SwarmTask task) => task.Status?.State > TaskState.Running;
 
-    private static bool IsEndedRun(SwarmTask task) =>
-        HasEnded(task) && SkepLabels.Of(task)[SkepLabels.GuiRun] is not null;
+    private static bool IsEndedRun(SwarmTask task) => HasEnded(task) && IsRun(SkepLabels.Of(task));
+
+    private static bool IsRun(SkepLabels labels) => (labels[SkepLabels.GuiRun] ?? labels[SkepLabels.Run]) is not null;
 
     // A user may have made it a permanent service meanwhile. Returns the service's name if it is removed.
     private static string? RemoveIfOver(WriteTransaction tx, string id)
     {
         if (tx.Get<Service>(id) is not { Spec.Task.Restart.Condition: RestartPolicy.Types.RestartCondition.None } service
-            || SkepLabels.Of(service)[SkepLabels.GuiRun] is null
+            || !IsRun(SkepLabels.Of(service))
             || !tx.TasksByService(id).All(HasEnded))
         {
             return null;
@@ -75,10 +76,10 @@ internal sealed partial class GuiRunReaper(ClusterStore store, TimeProvider time
     [LoggerMessage(
         EventId = 1902,
         Level = LogLevel.Information,
-        Message = "Removed service {Service}: its command has exited, and the gui run command that started it is gone")]
+        Message = "Removed service {Service}: its command has exited, and the swarmctl that started it is gone")]
     private static partial void LogRemoved(ILogger logger, string service);
 }
 
-/// <summary>Runs the <see cref="GuiRunReaper"/>.</summary>
-internal sealed class GuiRunReaperLoop(ClusterStore store, TimeProvider time, ILogger logger)
-    : StoreWorkerLoop(store, new GuiRunReaper(store, time, logger), time, logger);
+/// <summary>Runs the <see cref="RunReaper"/>.</summary>
+internal sealed class RunReaperLoop(ClusterStore store, TimeProvider time, ILogger logger)
+    : StoreWorkerLoop(store, new RunReaper(store, time, logger), time, logger);

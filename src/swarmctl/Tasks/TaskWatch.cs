@@ -1,9 +1,10 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Specs;
 using Swarmctl.Connection;
 
-namespace Swarmctl.Gui;
+namespace Swarmctl.Tasks;
 
 /// <summary>Waits for tasks to run or to end.</summary>
 internal static class TaskWatch
@@ -23,15 +24,15 @@ internal static class TaskWatch
         }
     }
 
-    /// <summary>The first task of a service, once it runs or has ended. Prints what it waits for.</summary>
-    public static async Task<SwarmTask> FirstAsync(Session s, string serviceId, CancellationToken ct)
+    /// <summary>The first task of a service, once it has reached a state. Prints what it waits for.</summary>
+    public static async Task<SwarmTask> FirstAsync(Session s, string serviceId, CancellationToken ct, TaskState state = TaskState.Running)
     {
         string said = "";
         DateTimeOffset begun = s.Now;
         while (true)
         {
             SwarmTask? task = await TasksAsync(s, serviceId, ct) is [var first, ..] ? first : null;
-            if (task?.Status is { State: >= TaskState.Running })
+            if (task?.Status?.State >= state)
             {
                 return task;
             }
@@ -110,7 +111,8 @@ internal static class TaskWatch
 
     private static bool HasNoRestart(SwarmTask task) =>
         task.Spec?.Restart?.Condition is RestartPolicy.Types.RestartCondition.None
-        || (task.Spec?.Restart?.Condition is RestartPolicy.Types.RestartCondition.OnFailure && task.Status.State == TaskState.Complete);
+        || (ServiceDefaults.RestartConditionAfter(task) is RestartPolicy.Types.RestartCondition.OnFailure
+            && task.Status.State == TaskState.Complete);
 
     public static async Task<IReadOnlyList<SwarmTask>> TasksAsync(Session s, string serviceId, CancellationToken ct) =>
         (await s.Control.ListTasksAsync(new() { Filters = new() { ServiceIds = { serviceId } } }, cancellationToken: ct)).Tasks;

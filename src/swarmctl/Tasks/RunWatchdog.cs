@@ -1,10 +1,10 @@
 using System.Diagnostics;
 
-namespace Swarmctl.Gui;
+namespace Swarmctl.Tasks;
 
 /// <summary>
-/// Removes the service of <c>gui run</c> if the command is killed: a shell waits on a pipe that closes with this process. Unlike a lease,
-/// it leaves the program alone while the command is only suspended or disconnected.
+/// Removes a <see cref="TemporaryService"/> if the command is killed: a shell waits on a pipe that closes with this process.
+/// Unlike a lease, it leaves the program alone while the command is only suspended or disconnected.
 /// </summary>
 internal sealed class RunWatchdog : IDisposable
 {

@@ -1,0 +1,54 @@
+using Skep.V1;
+
+namespace Skep.Agent.Executors.Docker;
+
+/// <summary>Holds back the container of a one-off task until its client has attached, so that none of its output is lost.</summary>
+internal sealed class ContainerRun(string name, ContainerWatch watch, EngineServices services)
+{
+    private static readonly TimeSpan ClientTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<ContainerAttachment> _attached = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _clients;
+
+    /// <summary>Call it when nothing else is left to do before the start.</summary>
+    /// <exception cref="TaskRejectedException">No client has attached in time.</exception>
+    public async Task UntilAttachedAsync(CancellationToken ct)
+    {
+        _ready.TrySetResult();
+        try
+        {
+            await _attached.Task.WaitAsync(ClientTimeout, services.Options.Time, ct);
+        }
+        catch (TimeoutException e)
+        {
+            throw new TaskRejectedException("the command was not started, because swarmctl stack run did not connect to it", e);
+        }
+    }
+
+    /// <summary>A terminal can be given its size only now.</summary>
+    public async Task NoteStartAsync(CancellationToken ct) => await (await _attached.Task).ApplySizeAsync(ct);
+
+    /// <exception cref="TaskRejectedException">Another client was first, or the engine has refused.</exception>
+    public async Task<IExecProcess> AttachAsync(TerminalSize? size, bool hasTerminal, CancellationToken ct)
+    {
+        if (Interlocked.Increment(ref _clients) > 1)
+        {
+            throw new TaskRejectedException("another client has attached to the task");
+        }
+
+        await _ready.Task.WaitAsync(ct);
+        string path = $"/containers/{Uri.EscapeDataString(name)}";
+        try
+        {
+            HijackedStream stream = await services.Engine.TakeOverAsync($"{path}/attach?stream=1&stdin=1&stdout=1&stderr=1", null, ct);
+            var attachment = new ContainerAttachment(stream, path, hasTerminal, watch, services.Engine) { Size = size };
+            _attached.SetResult(attachment);
+            return attachment;
+        }
+        catch (EngineException e)
+        {
+            throw new TaskRejectedException(e.Message, e);
+        }
+    }
+}

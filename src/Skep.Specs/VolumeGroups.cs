@@ -54,8 +54,8 @@ public static class VolumeGroups
         }
     }
 
-    // The local volumes that could pin the service, and that are the same for all its tasks.
-    private static List<string> MountedBy(ServiceSpec spec)
+    /// <summary>The local volumes that could pin the service, and that are the same for all its tasks.</summary>
+    public static List<string> MountedBy(ServiceSpec spec)
     {
         if (spec.Task?.Container is not { Mounts.Count: > 0 } container || spec.IsGlobal() || SkepLabels.Requested(spec).HasPerNodeVolumes)
         {

@@ -83,6 +83,32 @@ internal sealed class ProjectDirectories
         return true;
     }
 
+    /// <summary>
+    /// Keeps the services that share volumes with a bound one on its node too. One of them may be deployed first, and would choose the
+    /// node of those volumes.
+    /// </summary>
+    public void ConstrainSharers()
+    {
+        HashSet<string> boundNodes = [.. _decided.Values.Where(static d => d.Kind == Kind.Bind).Select(static d => d.NodeId)];
+        List<ServiceSpec> specs = [.. _stack.Services.Values.Select(static service => service.Spec)];
+        ILookup<string, ServiceSpec> users = specs.SelectMany(VolumeGroups.MountedBy, static (spec, volume) => (Spec: spec, Volume: volume))
+            .ToLookup(static use => use.Volume, static use => use.Spec);
+        foreach (string nodeId in boundNodes)
+        {
+            var open = new Queue<ServiceSpec>(specs.Where(spec => StackNodes.ConstraintsOf(spec).Contains(nodeId)));
+            HashSet<string> visited = [];
+            while (open.TryDequeue(out ServiceSpec? spec))
+            {
+                foreach (ServiceSpec sharer in VolumeGroups.MountedBy(spec).Where(visited.Add).SelectMany(volume => users[volume])
+                    .Where(other => !StackNodes.ConstraintsOf(other).Contains(nodeId)))
+                {
+                    StackNodes.Constrain(sharer, nodeId);
+                    open.Enqueue(sharer);
+                }
+            }
+        }
+    }
+
     /// <summary>Whether a path is copied now.</summary>
     public bool IsCopied(string path) => _decided.GetValueOrDefault(path)?.Kind == Kind.Copy;
 

@@ -94,6 +94,9 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
         }
     }
 
+    /// <inheritdoc cref="ProjectDirectories.ConstrainSharers"/>
+    public void ConstrainSharers() => _directories?.ConstrainSharers();
+
     /// <summary>Reports directories that were inside each other, and are separate volumes.</summary>
     public void ReportNestedVolumes()
     {

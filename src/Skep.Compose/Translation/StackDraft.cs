@@ -5,6 +5,7 @@ using Skep.Api;
 using Skep.Compose.Files;
 using Skep.Compose.Model;
 using Skep.Specs;
+using Skep.Specs.Stacks;
 using Skep.Specs.Validation;
 using Skep.V1;
 
@@ -55,8 +56,8 @@ internal sealed class StackDraft(ComposeProject project, IComposeFiles files, Pr
         return true;
     }
 
-    /// <summary>The cluster's name of a service. It cannot contain the dots that Compose allows.</summary>
-    public string ServiceNameOf(string key) => $"{project.Name}_{key.Replace('.', '-')}";
+    /// <summary>The cluster's name of a service.</summary>
+    public string ServiceNameOf(string key) => StackServiceNames.Of(project.Name, key);
 
     /// <summary>A valid, stable name for an object that the file does not declare. Different subjects get different names.</summary>
     public string GeneratedName(string subject)

@@ -44,7 +44,7 @@ internal static class RunInStackCommand
             throw new UserException("run needs a stack and a service, such as: swarmctl stack run shop web -- ./manage.py migrate");
         }
         List<Service> services = await StackCalls.SomeServicesAsync(s, stack, ct);
-        Service service = services.Find(x => x.Spec.Annotations.Name == $"{stack}_{key.Replace('.', '-')}")
+        Service service = services.Find(x => x.Spec.Annotations.Name == StackServiceNames.Of(stack, key))
             ?? services.Find(x => x.Spec.Annotations.Name == key)
             ?? throw new UserException($"stack {stack} has no service {key}: deploy it first; swarmctl stack services {stack} lists them");
         if (service.Spec.Task?.Container is null)

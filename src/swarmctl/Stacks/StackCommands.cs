@@ -2,6 +2,7 @@ using System.CommandLine;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Compose.Reading;
+using Skep.Specs.Stacks;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
@@ -95,7 +96,7 @@ internal static class StackCommands
         List<Service> services = await StackCalls.SomeServicesAsync(s, stack, ct);
         return new() { ServiceIds = { (words.Length <= 1 ? services : words[1..].Select(Find)).Select(static x => x.Id).Distinct() } };
 
-        Service Find(string name) => services.Find(x => x.Spec.Annotations.Name == $"{stack}_{name}")
+        Service Find(string name) => services.Find(x => x.Spec.Annotations.Name == StackServiceNames.Of(stack, name))
             ?? services.Find(x => x.Spec.Annotations.Name == name)
             ?? throw new UserException($"stack {stack} has no service {UserText.Short(name)}; swarmctl stack services {stack} lists them");
     }

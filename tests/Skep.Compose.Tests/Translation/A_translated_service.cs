@@ -326,9 +326,12 @@ public sealed class A_translated_service
     {
         Assert.Equal(["my.app"], Translated.Of("services: {my.app: {image: x}}").Service("my-app").Spec.Task.Networks[0].Aliases);
         Assert.Contains("the same name, shop_a-b", Assert.Single(Translated.Of("services: {a.b: {image: x}, a-b: {image: x}}").Errors));
-        Assert.Contains(
-            "(65 characters): name must be 63 characters or fewer; rename it or the stack",
-            Assert.Single(Translated.Of($"services: {{{new string('a', 60)}: {{image: x}}}}").Errors));
+
+        string key = new('a', 60);
+        ServiceSpec[] specs =
+            [.. Translated.Of($"services: {{{key}1: {{image: x}}, {key}2: {{image: x}}}}").Stack.Services.Select(static s => s.Spec)];
+        Assert.All(specs, static spec => Assert.Matches("^shop_a{49}-[0-9a-f]{8}$", spec.Annotations.Name));
+        Assert.Equal([$"{key}1", $"{key}2"], specs.Select(static spec => spec.Task.Networks[0].Aliases.Single()));
     }
 
     [Theory]

@@ -32,6 +32,24 @@ public sealed class Directories_of_a_project
     }
 
     [Fact]
+    public void Keep_the_services_that_are_connected_by_volumes_on_their_node()
+    {
+        Translated result = Translate("""
+            services:
+              web: {image: a, volumes: [./data:/data, socket:/run]}
+              db: {image: a, volumes: [socket:/run, dumps:/dumps]}
+              backup: {image: a, volumes: [dumps:/dumps]}
+              cache: {image: a, volumes: [cache:/cache]}
+            volumes: {socket: , dumps: , cache: }
+            """);
+
+        Assert.Equal(
+            ["shop_backup", "shop_db", "shop_web"],
+            result.Stack.Services.Where(static s => s.Spec.Task.Placement.Constraints.Count > 0)
+                .Select(static s => s.Spec.Annotations.Name));
+    }
+
+    [Fact]
     public void Are_copied_from_another_machine_and_pin_all_replicas()
     {
         _cluster.NodeId = "";

@@ -38,8 +38,8 @@ internal sealed class StackPlacement(ClusterStore store, WhySnapshot cluster, La
     }
 
     /// <summary>Adds an error if a service's constraint would stop it, because its data is on another node or its node is gone.</summary>
-    /// <param name="wholeStack">The ID of the whole stack's node, or null.</param>
-    public void Check(ResolvedService service, string? wholeStack, SpecErrors errors)
+    /// <param name="required">The nodes of the whole stack and of its bound directories. Other constraints are the user's own.</param>
+    public void Check(ResolvedService service, HashSet<string> required, SpecErrors errors)
     {
         const string Field = "task.placement";
         List<string> nodes = [.. StackNodes.ConstraintsOf(service.Spec).Distinct()];
@@ -53,7 +53,7 @@ internal sealed class StackPlacement(ClusterStore store, WhySnapshot cluster, La
                 + "or choose the node with --node");
             return;
         }
-        if (wholeStack is null && !sharesNetwork && nodes.Count == 1)
+        if (!sharesNetwork && !nodes.Exists(required.Contains))
         {
             return;
         }

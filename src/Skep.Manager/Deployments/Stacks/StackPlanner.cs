@@ -290,6 +290,7 @@ internal sealed class StackPlanner
             i => !changes[i].IsRunningJob && !SkepLabels.Requested(services[i].Spec).IsScheduled);
         var writers = new VolumeTakeovers(_stack.UndeclaredServices, _objects.All.OfType<Service>(), _cluster);
         var takeovers = new TakeoverSteps(writers, services, graph, _request.Prune);
+        HashSet<string> requiredNodes = [.. _request.Stack.Directories.Select(static d => d.NodeId).Append(_stack.NodeId).OfType<string>()];
         List<ResolvedService> valid = [];
         foreach (int index in graph.Order)
         {
@@ -302,7 +303,7 @@ internal sealed class StackPlanner
                 service.Spec.Task?.ForceUpdate += 1;
             }
             List<string> dataWarnings = _inherited.Check(service, graph.Errors[index]);
-            _placement.Check(service, _stack.NodeId, graph.Errors[index]);
+            _placement.Check(service, requiredNodes, graph.Errors[index]);
             SpecPlan plan = PlanService(service, action, graph.Errors[index], isLast: index == graph.Order[^1]);
             plan.Warnings.Add(_aliases.WarningsFor(service).Take(PlanLimits.MaxProblems));
             plan.Warnings.Add(dataWarnings.Select(static text => new SpecProblem { Field = "task.container.mounts", Message = text }));

@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Stacks;
 using Skep.Store;
 using Skep.V1;
 
@@ -82,7 +83,8 @@ internal sealed class FoundVolumes
             from disk in _byNode.GetValueOrDefault(node.Id)?.Volumes ?? []
             where disk is { Compose: not null, HasData: true }
             select new FoundCopy(node, disk);
-        return copies.ToLookup(static copy => $"{copy.Disk.Compose.Project}_{copy.Disk.Compose.Service}", StringComparer.OrdinalIgnoreCase);
+        return copies.ToLookup(
+            static copy => StackServiceNames.Of(copy.Disk.Compose.Project, copy.Disk.Compose.Service), StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>The copies that may be the volume's data. Nodes that share an engine count once.</summary>

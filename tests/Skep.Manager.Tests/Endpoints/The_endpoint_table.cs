@@ -116,7 +116,15 @@ public sealed class The_endpoint_table : IDisposable
         _c.Store.Put(Running("t", "n1").On(_net, "10.0.0.2/16"));
 
         Assert.Equal(
-            new() { NetworkId = "net", ServiceId = "db", Name = "db", Aliases = { "postgres" }, VirtualIps = { "10.0.0.9" }, HasOneTask = true },
+            new()
+            {
+                NetworkId = "net",
+                ServiceId = "db",
+                Name = "db",
+                Aliases = { "postgres" },
+                VirtualIps = { "10.0.0.9" },
+                HasOneTask = true,
+            },
             Assert.Single(_c.TableOf("n1").Services));
     }
 

@@ -43,7 +43,8 @@ internal static class StackVolumes
             StoredVolume? volume = StoredVolumes.Find(tx, name);
             if (volume?.CopyFor(successor) is { } copy && copy.Services.Contains(successor))
             {
-                copy.Services.Remove(removed.Spec.Annotations.Name);
+                string old = removed.Spec.Annotations.Name;
+                copy.Services.Where(user => user == old || OneOffJobs.IsNameOf(user, old)).ToList().ForEach(u => copy.Services.Remove(u));
                 StoredVolumes.Put(tx, volume);
             }
         }

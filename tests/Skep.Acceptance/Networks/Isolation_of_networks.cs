@@ -18,7 +18,7 @@ public sealed class Isolation_of_networks(SharedLan.Fixture shared)
 
         // All of these clients are on node-2.
         await web[1].ResolvesAsync("www", await c.VirtualIPAsync("web", "front"));
-        await store.ResolvesAsync("www", await c.VirtualIPAsync("store", "back"), await c.VirtualIPAsync("store", "back", ipv6: true));
+        await store.ResolvesAsync("www", store.AddressOn("back"), store.AddressOn("back", ipv6: true));
         await api[0].ResolvesAsync("web", await c.VirtualIPAsync("web", "front"));
         await api[0].ResolvesAsync("tasks.store", store.AddressOn("back"), store.AddressOn("back", ipv6: true));
         foreach (string name in (string[])["store", "tasks.store", "store.back", "www.back", "vault"])

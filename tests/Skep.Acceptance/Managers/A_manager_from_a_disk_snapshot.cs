@@ -39,8 +39,12 @@ public sealed class A_manager_from_a_disk_snapshot
         ulong term = await TermAsync();
         (Daemon old, string snapshot) = (c.Daemons.First(daemon => daemon != leader), Path.Combine(c.Directory, name));
         await RestartAsync($"cp -a {old.StateDirectory} {snapshot}");
+
+        // Without the third manager, the write commits only once this one has acknowledged it.
+        Daemon third = c.Daemons.Single(daemon => daemon != leader && daemon != old);
+        third.Signal(Posix.Stop);
         await c.WrittenAsync(() => c.OkAsync("network", "create", "--name", name));
-        await c.CaughtUpAsync();
+        third.Signal(Posix.Continue);
 
         await RestartAsync($"rm -r {old.StateDirectory}; mv {snapshot} {old.StateDirectory}");
 
@@ -50,13 +54,17 @@ public sealed class A_manager_from_a_disk_snapshot
 
         bool HasNoticed() => old.Log.Contains("lacks entries that it had acknowledged", StringComparison.Ordinal);
 
+        int Registrations() => old.Log.AsSpan().Count("registered with manager");
+
         async Task<ulong> TermAsync() => (await new Skep.V1.Managers.ManagersClient(channel).StatusAsync(new())).Term;
 
         async Task RestartAsync(string whileOff)
         {
             await old.KillAsync();
             _ = (await Shell.RunAsync("sh", ["-ec", whileOff])).Ok;
+            int registrations = Registrations();
             old.Start();
+            await Wait.Until("it has started", () => Task.FromResult(Registrations() > registrations), c.LogsAsync);
             await c.ReachableAsync(3);
         }
     }

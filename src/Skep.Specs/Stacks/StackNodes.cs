@@ -72,7 +72,7 @@ public static class StackNodes
     }
 
     // A service that has left the file keeps its label, so it counts only if all are new, as after a rename. A job keeps its
-    // label until its next run. After a deployment that failed midway, the service that was changed last has the user's latest choice.
+    // label until its next run. If the services' labels differ, the one with the highest version counts.
     private static string? RememberedBy(List<ServiceSpec> specs, List<Service> stored)
     {
         HashSet<string?> declared = [.. specs.Select(static spec => spec.Annotations?.Name)];

@@ -25,7 +25,7 @@ public sealed class ManagerParts : IAsyncDisposable
         Quorum = new(_manager, Nodes, host.Groups, host.Transport.Reach);
         Storage = new(_manager, tasks, Nodes, Quorum, host.ImageDirectory, StoredDeployments.PendingSpecs);
         Traffic = new(_manager, Nodes);
-        ControlArea.Register(_manager, Quorum);
+        ControlArea.Register(_manager, Quorum, Storage);
         Status = new(_manager, tasks, Nodes, Quorum, Storage, Traffic, host);
         Deployments = new(_manager, tasks, Nodes, Storage, Traffic, Status.Why, host.Streams);
 

@@ -23,7 +23,7 @@ public static class TaskCounting
             bool isComplete = spec.IsJob() && task.Status?.State == TaskState.Complete;
             bool isLost = LostTasks.IsLost(task, node);
             counts.LostTasks += isLost ? 1u : 0;
-            counts.RunningTasks += LostTasks.IsRunning(task, node) ? 1u : 0;
+            counts.RunningTasks += LostTasks.IsRunning(task, node) && TaskErrors.IsAlive(task.Status) ? 1u : 0;
             counts.CompletedTasks += isComplete ? 1u : 0;
             if (task.DesiredState <= TaskState.Complete && task.Status?.State <= TaskState.Running)
             {

@@ -223,7 +223,7 @@ public sealed partial class ClusterStore : IDisposable
     private void Apply(ulong index, WriteTransaction own, long sizeBytes) => Apply(
         index,
         [.. own.Actions.Select(static action => new StoreRecord(action))],
-        own.UpgradesFormat ? StoreFormat.Compact : Format,
+        own.UpgradesFormat ? StoreFormat.Latest : Format,
         sizeBytes,
         isDecoded: false);
 

@@ -3,6 +3,7 @@ using System.Text;
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Skep.Linux;
+using Skep.Specs;
 
 namespace Skep.Agent.Tasks;
 
@@ -22,11 +23,18 @@ internal static class TaskRecords
         Task = 1,
         Status = 2,
         Removed = 3,
+
+        /// <summary>
+        /// A task that mounts a kept volume of its image. 0.3.0 would delete that volume with the container, and does not start on a file
+        /// with such a record.
+        /// </summary>
+        TaskWithImageVolume = 4,
     }
 
     public static ReadOnlySpan<byte> Header => "SKEPTSK\x01"u8;
 
-    public static byte[] Given(SwarmTask task) => Frame(Kind.Task, task.ToByteArray());
+    public static byte[] Given(SwarmTask task) =>
+        Frame(task.Spec?.Container?.Mounts.Any(ImageVolumes.IsOne) == true ? Kind.TaskWithImageVolume : Kind.Task, task.ToByteArray());
 
     public static byte[] StatusOf(string taskId, TaskStatus status) => Frame(
         Kind.Status,
@@ -83,7 +91,7 @@ internal static class TaskRecords
     {
         switch (kind)
         {
-            case Kind.Task:
+            case Kind.Task or Kind.TaskWithImageVolume:
                 SwarmTask task = SwarmTask.Parser.ParseFrom(payload);
                 if (tasks.TryGetValue(task.Id, out SwarmTask? before))
                 {

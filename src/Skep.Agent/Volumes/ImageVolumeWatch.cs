@@ -9,8 +9,11 @@ namespace Skep.Agent.Volumes;
 /// <summary>Tells the leader when one task has written to a volume that only its image declares.</summary>
 internal sealed class ImageVolumeWatch(IImageVolumeController controller, VolumeReports reports, TimeProvider time)
 {
-    // Most programs that keep data there write at their start.
-    private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(1);
+    // If the node is lost between a write and the next check, the service fails over without that data. So checks are frequent, unless
+    // they would take more than a hundredth of the time.
+    private const int PausePerCheck = 100;
+
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(30);
 
     private bool _hasNone;
@@ -22,20 +25,25 @@ internal sealed class ImageVolumeWatch(IImageVolumeController controller, Volume
     public async Task RunAsync(Func<SwarmTask> current, CancellationToken ct)
     {
         int reported = VolumeReports.BindsOf(current()).Count > 0 ? -1 : 0;
-        for (int checks = 1; current().Status.State <= TaskState.Running; checks++)
+        int attempts = 1;
+        TimeSpan interval = MinInterval;
+        while (current().Status.State <= TaskState.Running)
         {
-            await Task.Delay(Backoff.After(checks, FirstInterval, MaxInterval), time, ct);
+            await Task.Delay(interval, time, ct);
+            long started = time.GetTimestamp();
             (List<ImageVolume>? all, _) = await TryFindAsync(ct);
+            TimeSpan pause = PausePerCheck * time.GetElapsedTime(started);
             List<ImageVolume> written = all?.FindAll(static volume => volume.IsWritten) ?? [];
             if (written.Count > reported)
             {
                 ReportResult result = await reports.TryReportWrittenAsync(current(), written, ct);
-                reported = result.IsDelivered ? written.Count : reported;
+                (reported, attempts) = result.IsDelivered ? (written.Count, 1) : (reported, attempts + 1);
             }
             if (reported == all?.Count)
             {
                 return;
             }
+            interval = Backoff.After(attempts, pause > MinInterval ? pause : MinInterval, MaxInterval);
         }
     }
 

@@ -37,11 +37,14 @@ public sealed record Feature(Version Since)
     /// <summary>Moves, backups and restores. All managers and the volume's nodes need it.</summary>
     public static Feature VolumeOperations { get; } = new(Release03);
 
+    /// <summary>The store's format 3. All managers need it.</summary>
+    public static Feature StoreFormat3 { get; } = new(Release04);
+
     /// <summary>Reports of volumes, and the check of their identities. The volume's node needs it.</summary>
     public static Feature VolumeIdentities { get; } = new(Release04);
 
     /// <summary>
-    /// Pins to binds and to the volumes of images. All managers and the task's node need it, and a service that was
+    /// Pins to binds and to the volumes of images. It needs a finalized upgrade, and the task's node needs it. A service that was
     /// created without it is pinned only on request.
     /// </summary>
     public static Feature FoundData { get; } = new(Release04);
@@ -51,16 +54,19 @@ public sealed record Feature(Version Since)
     /// </summary>
     public static Feature ExtendedVolumeSteps { get; } = new(Release04);
 
+    /// <summary>Telling a container that was stopped with its engine from one that has finished. The task's node needs it.</summary>
+    public static Feature StopDetection { get; } = new(Release04);
+
     /// <summary>Pulling an image before there is a task for it. The node needs it.</summary>
     public static Feature ImagePulls { get; } = new(Release04);
 
-    /// <summary>The record of the project directories that a stack binds. All managers need it.</summary>
+    /// <summary>The record of the project directories that a stack binds. It needs a finalized upgrade.</summary>
     public static Feature ProjectDirectories { get; } = new(Release04);
 
     /// <summary>Keeping a whole stack on one node. All managers need it.</summary>
     public static Feature StackNodes { get; } = new(Release04);
 
-    /// <summary>Addresses that a network sets aside, and that the tasks of one slot share. All managers need it.</summary>
+    /// <summary>Addresses that a network sets aside, and that the tasks of one slot share. It needs a finalized upgrade.</summary>
     public static Feature FixedAddresses { get; } = new(Release04);
 
     /// <param name="version">A version of Skep, such as 0.3.1 or 0.4.0-rc.1; null for a Docker Engine.</param>

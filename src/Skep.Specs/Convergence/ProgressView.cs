@@ -13,6 +13,9 @@ public sealed class ProgressView
     // A single failure may be transient; after this many, the output refers to the command that explains them.
     private const int FailuresToMention = 2;
 
+    // The default timeout of a deployment's step.
+    private static readonly TimeSpan LongestRunToCompletion = TimeSpan.FromMinutes(15);
+
     private readonly ServiceSnapshot _snapshot;
     private readonly Dictionary<string, Node> _nodes;
 
@@ -32,7 +35,7 @@ public sealed class ProgressView
                 .OrderBy(static slot => slot.Name.Length).ThenBy(static slot => slot.Name, StringComparer.Ordinal),
         ];
         Wanted = spec.Replicated?.Replicas ?? spec.ReplicatedJob?.TotalCompletions ?? (ulong)slots.Count;
-        Slots = WithoutSurplus(slots);
+        Slots = MarkEarlyExits(WithoutSurplus(slots));
         Serving = (ulong)Slots.Count(slot => slot.History.Any(IsServing));
     }
 
@@ -72,7 +75,7 @@ public sealed class ProgressView
     {
         get
         {
-            int exited = Slots.Count(static slot => slot.IsDone) - DoneCount;
+            int exited = Slots.Count(static slot => slot.IsDone || slot.State == SlotState.ExitedEarly) - DoneCount;
             return (HasOlderServing ? $", {Serving} serving" : "") + (exited > 0 ? $", {exited} completed" : "");
         }
     }
@@ -126,6 +129,10 @@ public sealed class ProgressView
 
     private static bool IsWanted(SwarmTask task) => task.DesiredState <= TaskState.Complete;
 
+    private static List<SlotProgress> MarkEarlyExits(List<SlotProgress> slots) => slots.Exists(static slot => slot.State == SlotState.Done)
+        ? slots.ConvertAll(static slot => slot.State == SlotState.Exited ? slot with { Condition = SlotState.ExitedEarly } : slot)
+        : slots;
+
     private bool IsLost(SwarmTask task) => LostTasks.IsLost(task, _nodes.GetValueOrDefault(task.NodeId));
 
     private bool IsServing(SwarmTask task) => IsWanted(task) && TaskErrors.IsAlive(task.Status) && !IsLost(task);
@@ -164,8 +171,19 @@ public sealed class ProgressView
     }
 
     // Compose files often have a service that does its work, exits with 0 and is not restarted.
-    private bool HasFinished(SwarmTask task) =>
-        task.Status?.State == TaskState.Complete && ServiceDefaults.RestartConditionAfter(task) != Condition.Any && !HasClients;
+    private bool HasFinished(SwarmTask task) => task.Status?.State == TaskState.Complete
+        && ServiceDefaults.RestartConditionAfter(task) != Condition.Any && !HasClients && !MayHaveBeenStopped(task);
+
+    // Other nodes report the same for a server that has exited with 0 because its engine or its machine was shut down.
+    private bool MayHaveBeenStopped(SwarmTask task)
+    {
+        if (task.Spec?.Container is not { } container || _nodes.GetValueOrDefault(task.NodeId)?.Supports(Feature.StopDetection) != false)
+        {
+            return false;
+        }
+        bool hasHealthCheck = container.Healthcheck?.Test is [not "NONE", ..];
+        return hasHealthCheck || TaskTimes.ReportedAt(task) - TaskTimes.CreatedAt(task) > LongestRunToCompletion;
+    }
 
     private SlotState ConditionOf(SwarmTask task, List<SwarmTask> slot)
     {

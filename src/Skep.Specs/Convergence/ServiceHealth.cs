@@ -16,6 +16,9 @@ public sealed class ServiceHealth
     // A slot has recovered when its task has run this long, and three times as long as any that failed.
     private static readonly TimeSpan MinRecovery = TimeSpan.FromMinutes(1);
 
+    // Replicas that run to completion do not all end at the same moment.
+    private static readonly TimeSpan MaxSpreadOfExits = TimeSpan.FromMinutes(1);
+
     private readonly ServiceSnapshot _snapshot;
 
     private ServiceHealth(ServiceSnapshot snapshot)
@@ -45,6 +48,10 @@ public sealed class ServiceHealth
     /// <summary>Whether it is ready, and each running task has outlasted a monitor period.</summary>
     public bool IsReadyFor(TimeSpan monitor, DateTimeOffset now) =>
         IsReady && View.Slots.All(slot => slot.Task.Status.State != TaskState.Running || now - ReportedAt(slot.Task) >= monitor);
+
+    /// <summary>The first slot whose task has exited with 0 so long ago that the other replicas are not about to follow.</summary>
+    public SlotProgress? FindEarlyExit(DateTimeOffset now) =>
+        View.Slots.FirstOrDefault(slot => slot.State == SlotState.ExitedEarly && now - ReportedAt(slot.Task) >= MaxSpreadOfExits);
 
     /// <summary>The failed tasks of the first slot that is in a crash loop with the current spec; empty if none is.</summary>
     /// <param name="since">Earlier failures do not count.</param>
@@ -87,7 +94,8 @@ public sealed class ServiceHealth
         {
             return (HealthState.Unstable, null);
         }
-        SlotProgress? failing = FindSlot(SlotState.Restarting, SlotState.Impaired, SlotState.Differs) ?? FindSlot(SlotState.GivenUp);
+        SlotProgress? failing = FindSlot(SlotState.Restarting, SlotState.Impaired, SlotState.Differs)
+            ?? FindSlot(SlotState.GivenUp, SlotState.ExitedEarly);
         if (failing is not null)
         {
             return (HealthState.Failing, failing.Task);

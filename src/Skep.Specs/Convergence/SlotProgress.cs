@@ -35,6 +35,9 @@ public enum SlotState
 
     /// <summary>Its task runs, but its container differs from its spec, and only a replacement repairs that.</summary>
     Differs,
+
+    /// <summary>As <see cref="Exited"/>, but other replicas still run. They may be about to finish, or be servers.</summary>
+    ExitedEarly,
 }
 
 /// <summary>A slot of a service.</summary>
@@ -47,6 +50,9 @@ public sealed record SlotProgress(string Name, SwarmTask Task, SlotState Conditi
     public SlotState State => IsOutdated && Condition != SlotState.Lost ? SlotState.Waiting : Condition;
 
     public bool IsDone => State is SlotState.Done or SlotState.Exited;
+
+    /// <summary>Whether it should have a running task, and will not get one.</summary>
+    public bool IsAbandoned => State is SlotState.GivenUp or SlotState.ExitedEarly;
 
     /// <summary>Whether only a person, or a change in the cluster, can help.</summary>
     public bool IsBlocked =>
@@ -61,7 +67,7 @@ public sealed record SlotProgress(string Name, SwarmTask Task, SlotState Conditi
             return State switch
             {
                 SlotState.Lost => "lost (its node is down)",
-                SlotState.GivenUp => $"{text}, and will not be restarted",
+                SlotState.GivenUp or SlotState.ExitedEarly => $"{text}, and will not be restarted",
                 SlotState.Waiting => $"{text}, to be replaced",
                 _ => text,
             };

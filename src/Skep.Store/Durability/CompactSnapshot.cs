@@ -6,12 +6,12 @@ using Skep.Store.Transactions;
 
 namespace Skep.Store.Durability;
 
-/// <summary>A snapshot in format 2: one record per object. A task's base is the previous task of its service and spec version.</summary>
+/// <summary>A snapshot from format 2 on: one record per object. A task's base is the previous task of its service and spec version.</summary>
 internal static class CompactSnapshot
 {
-    public static void Write(IEnumerable<IStoreObject> objects, Stream stream, CancellationToken ct)
+    public static void Write(IEnumerable<IStoreObject> objects, int format, Stream stream, CancellationToken ct)
     {
-        stream.Write(StoreFormat.Header);
+        stream.Write(StoreFormat.HeaderOf(format));
         using var output = new CodedOutputStream(stream, leaveOpen: true);
         Dictionary<(string, ulong), TaskBase> bases = [];
         foreach (IStoreObject o in objects)

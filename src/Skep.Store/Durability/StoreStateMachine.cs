@@ -16,9 +16,9 @@ internal sealed class StoreStateMachine(ClusterStore store) : IStateMachine
         (Func<Snapshot> captured, int format) = (store.Capture(), store.Format);
         return (output, ct) =>
         {
-            if (format == StoreFormat.Compact)
+            if (format >= StoreFormat.Compact)
             {
-                CompactSnapshot.Write(ClusterStore.ObjectsOf(captured()), output, ct);
+                CompactSnapshot.Write(ClusterStore.ObjectsOf(captured()), format, output, ct);
             }
             else
             {
@@ -34,9 +34,10 @@ internal sealed class StoreStateMachine(ClusterStore store) : IStateMachine
         int length = await snapshot.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, ct);
         try
         {
-            if (StoreFormat.Of(header.AsSpan(0, length)) == StoreFormat.Compact)
+            int format = StoreFormat.Of(header.AsSpan(0, length));
+            if (format >= StoreFormat.Compact)
             {
-                store.Restore(index, [.. CompactSnapshot.Read(snapshot)], StoreFormat.Compact);
+                store.Restore(index, [.. CompactSnapshot.Read(snapshot)], format);
                 return;
             }
 

@@ -39,7 +39,7 @@ public sealed class WriteTransaction : IStoreView
 
     internal bool UpgradesFormat { get; private set; }
 
-    /// <summary>Switches the store to <see cref="StoreFormat.Compact"/> permanently. Every manager must support it.</summary>
+    /// <summary>Switches the store to <see cref="StoreFormat.Latest"/> permanently. Every manager must support it.</summary>
     public void UpgradeFormat() => UpgradesFormat = true;
 
     /// <summary>Adds an object. The store owns it from here on.</summary>
@@ -154,9 +154,13 @@ public sealed class WriteTransaction : IStoreView
         SizeBytes += later.SizeBytes;
     }
 
-    internal byte[] Encode(int format) => format == StoreFormat.Compact || UpgradesFormat
-        ? StoreFormat.Encode([.. _actions.Select((action, i) => StoreRecord.Of(action, _bases.GetValueOrDefault(i)))])
-        : new InternalRaftRequest { Action = { _actions } }.ToByteArray();
+    internal byte[] Encode(int current)
+    {
+        int format = UpgradesFormat ? StoreFormat.Latest : current;
+        return format == StoreFormat.Original
+            ? new InternalRaftRequest { Action = { _actions } }.ToByteArray()
+            : StoreFormat.Encode(format, [.. _actions.Select((action, i) => StoreRecord.Of(action, _bases.GetValueOrDefault(i)))]);
+    }
 
     private static string Word<T>() => typeof(T).Name.ToLowerInvariant();
 

@@ -10,10 +10,11 @@ namespace Swarmctl.Clusters;
 internal static class ClusterFinalizeCommand
 {
     public const string Hint =
-        "The store has the format of Skep 0.2.0. If you will not downgrade, reduce its writes with swarmctl cluster finalize-upgrade";
+        "The upgrade is not finalized, so features that earlier releases would ignore are off. "
+        + "If you will not downgrade, run swarmctl cluster finalize-upgrade";
 
     public static Command Make() => CommandFactory.Make(
-        "finalize-upgrade", "Switch the store to its latest format; managers can then no longer be downgraded", RunAsync);
+        "finalize-upgrade", "Turn on the features of this release; managers can then no longer be downgraded", RunAsync);
 
     private static async Task RunAsync(Session s, CancellationToken ct)
     {

@@ -93,6 +93,10 @@ internal static class ClusterUpgradeCommand
                 all > 0 ? $"{all} nodes were upgraded."
                 : plan.Done.Count > 0 && plan.Unsupported.Count == 0 ? "Every node already runs these binaries."
                 : "No node was upgraded.");
+            if (await TryAsync(() => StatusAsync(s, ct)) is { CanFinalizeUpgrade: true })
+            {
+                s.Output.WriteLine(ClusterFinalizeCommand.Hint);
+            }
         }
         foreach (Node node in plan.Unsupported)
         {
@@ -102,12 +106,21 @@ internal static class ClusterUpgradeCommand
         Task EnsurePackagesAsync() => Task.WhenAll(packages.Select(package => package.EnsureAsync(s, ct)));
     }
 
+    private static async Task<ManagersStatus> StatusAsync(Session s, CancellationToken ct) =>
+        await new Managers.ManagersClient(s.Connection.Invoker).StatusAsync(new(), cancellationToken: ct);
+
     private static async Task CheckDowngradeAsync(Session s, string[] paths, CancellationToken ct)
     {
         // With a manager of the earlier release, the pins are off already, and this may be the way back from a failed upgrade.
         if (!paths.Any(DowngradeCheck.IgnoresPins) || (await NodesAsync(s, ct)).FindManagerWithout(Feature.FoundData) is not null)
         {
             return;
+        }
+        if ((await StatusAsync(s, ct)).StoreFormat >= DowngradeCheck.FinalizedFormat)
+        {
+            throw new UserException(
+                "managers of that release cannot read this cluster's store, because the cluster is new or its upgrade was finalized: "
+                + "use a package of 0.4.0 or later");
         }
         ListServicesResponse all = await s.Control.ListServicesAsync(new(), cancellationToken: ct);
         if ((DowngradeCheck.WhyRefused(all.Services) ?? DowngradeCheck.WhyUnsupported(all.Services)) is { } refusal)
@@ -199,8 +212,7 @@ internal static class ClusterUpgradeCommand
         long start = s.Time.GetTimestamp();
         while (true)
         {
-            ManagersStatus? status = await TryAsync(async () => await new Managers.ManagersClient(s.Connection.Invoker)
-                .StatusAsync(new(), cancellationToken: ct));
+            ManagersStatus? status = await TryAsync(() => StatusAsync(s, ct));
             string? trouble = status is null ? "no manager responds" : UpgradePlan.FindProblem(status);
             if (trouble is null)
             {

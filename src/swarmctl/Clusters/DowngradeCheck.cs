@@ -10,6 +10,9 @@ namespace Swarmctl.Clusters;
 /// <summary>Refuses a release that would start services without the data to which they are pinned. Pure.</summary>
 internal static partial class DowngradeCheck
 {
+    /// <summary>The first format of the store that such a release cannot read.</summary>
+    public const int FinalizedFormat = 3;
+
     private const int MaxShown = 10;
     private const int LevelOfEarlierRelease = 2;
 

@@ -20,7 +20,7 @@ internal static class WideColumns
             .Services.ToDictionary(static count => count.ServiceId, static count => count.State);
         ILookup<string, string> routes =
             (await new HttpRoutes.HttpRoutesClient(s.Connection.Invoker).ListAsync(new(), cancellationToken: ct).OrUnsupportedAsync())
-            .Routes.ToLookup(static row => row.ServiceId, static row => NameOf(row.Route));
+            .Routes.ToLookup(static row => row.ServiceId, NameOf);
         return service =>
         [
             WireNames.Of(states.GetValueOrDefault(service.Id)).ToLowerInvariant(),
@@ -29,5 +29,9 @@ internal static class WideColumns
         ];
     }
 
-    private static string NameOf(HttpRoute route) => (route.Host.Length > 0 ? route.Host : "*") + route.Path.TrimEnd('/');
+    private static string NameOf(RouteRow row)
+    {
+        string name = (row.Route.Host.Length > 0 ? row.Route.Host : "*") + row.Route.Path.TrimEnd('/');
+        return row.Problem.Length > 0 ? $"{name} (problem)" : name;
+    }
 }

@@ -36,14 +36,7 @@ internal static class WhyCommands
 
     public static void Write(Session s, ServiceExplanation service)
     {
-        string lost = service.LostTasks > 0 ? $", {service.LostTasks} lost" : "";
-        s.Output.WriteLine(service.Schedule is { } schedule && schedule.InProgress() is null
-            ? OneLine.Of($"{service.Name} ({service.Mode}): scheduled for {schedule.Describe()}")
-            : service.Mode.EndsWith("-job", StringComparison.Ordinal)
-            ? $"{service.Name} ({service.Mode}): {service.CompletedTasks} of {service.WantedTasks} tasks are complete, "
-            + $"{service.RunningTasks} run{lost}"
-            : $"{service.Name} ({service.Mode}): {service.RunningTasks} of {service.WantedTasks} tasks "
-            + $"running{lost}{(service.Converged && lost.Length == 0 ? "; converged" : "")}");
+        s.Output.WriteLine(OneLine.Of($"{service.Name} ({service.Mode}): {SummaryOf(service)}"));
         WriteReasons(s, service.Reasons, "");
         if (service is { Converged: false, Revision: { Number: > 1 } revision })
         {
@@ -73,6 +66,32 @@ internal static class WhyCommands
 
     /// <summary>The client for a call that Skep's managers implement, and Docker's do not.</summary>
     public static Skep.V1.Why.WhyClient Client(Session s) => new(s.Connection.Invoker);
+
+    private static string SummaryOf(ServiceExplanation service)
+    {
+        if (service.Schedule is { } schedule && schedule.InProgress() is null)
+        {
+            return $"scheduled for {schedule.Describe()}";
+        }
+        string lost = service.LostTasks > 0 ? $", {service.LostTasks} lost" : "";
+        if (service.Mode.EndsWith("-job", StringComparison.Ordinal))
+        {
+            return $"{service.CompletedTasks} of {service.WantedTasks} tasks are complete, {service.RunningTasks} run{lost}";
+        }
+        string running = $"{service.RunningTasks} of {service.WantedTasks} tasks running{lost}";
+        if (lost.Length > 0)
+        {
+            return running;
+        }
+        if (!service.Converged)
+        {
+            // Full numbers alone would read as good news.
+            return service.RunningTasks > 0 && service.RunningTasks >= service.WantedTasks ? $"{running}, but not converged" : running;
+        }
+        return service.Reasons.Any(static reason => reason.Kind == Reason.Types.Kind.Route)
+            ? $"{running}, but a route has a problem"
+            : $"{running}; converged";
+    }
 
     private static void Write(Session s, TaskExplanation task, string indent)
     {

@@ -44,10 +44,10 @@ public sealed class What_earlier_releases_stored
         }
         if (HasStacks(release))
         {
-            // Unlike a backup, the directory has the latest store format.
             Said status = await c.CtlAsync("cluster", "status");
             Assert.Contains("node-1", status.Output, StringComparison.Ordinal);
-            Assert.DoesNotContain("finalize-upgrade", status.Output, StringComparison.Ordinal);
+            await Wait.Until(
+                "the status offers to finalize", async () => (await c.CtlAsync("cluster", "status")).Output.Contains("finalize-upgrade"));
             await HasCompactedAndTransactionalRecordsAsync(c, release);
         }
     }

@@ -93,6 +93,20 @@ public sealed class A_stack_of_the_latest_release
         string consumed = await StreamsAsync(c, Programs.Swarmctl, null, "consume", "orders");
         Assert.Equal(records, consumed.TrimEnd().Split('\n'));
         await AssertHistoryAsync(c);
+        await FinalizeAsync(c, db.Node, release);
+    }
+
+    private static async Task FinalizeAsync(LanCluster c, LanNode downgraded, Release release)
+    {
+        Assert.NotEqual(0, (await c.Skep.CtlAsync("cluster", "finalize-upgrade")).Exit);
+        await RestartAsync(c, downgraded, Programs.Swarmd, SkepMark.Version);
+        await c.Skep.WrittenAsync(() => c.Skep.OkAsync("cluster", "finalize-upgrade"));
+
+        downgraded.Daemon.Signal(Posix.Terminate);
+        await downgraded.Daemon.EndedAsync();
+        downgraded.Daemon.Program = release.Swarmd;
+        downgraded.Daemon.Start();
+        await Wait.Until("the earlier release refuses the store", () => downgraded.Daemon.Log.Contains("the store has format 3"));
     }
 
     private static string[] BrokerFlags(LanMachine machine) =>

@@ -9,6 +9,7 @@ namespace Skep.Acceptance.Volumes;
 public sealed class Data_in_other_places(Data_in_other_places.TwoNodes fixture) : IClassFixture<Data_in_other_places.TwoNodes>
 {
     private const string Image = "declares:1";
+    private const string Idle = "trap exit TERM; while true; do sleep 0.1; done";
 
     [Fact]
     public async Task A_volume_of_the_image_that_is_first_written_at_a_stop_survives_an_update_and_a_move()
@@ -34,6 +35,47 @@ public sealed class Data_in_other_places(Data_in_other_places.TwoNodes fixture) 
         await c.UntilAsync("only the written volume is left", async () =>
             (await VolumesOnAsync(home)).Concat(await VolumesOnAsync(other)).Where(static n => n.Length == 64).ToList() is [var a, var b]
             && a == volume && b == volume);
+    }
+
+    [Fact]
+    public async Task A_worker_with_a_kept_volume_does_not_start_as_a_release_that_would_delete_it()
+    {
+        LanCluster c = await fixture.GetAsync();
+        Daemon worker = c[2].Daemon;
+        await CreateAsync(c, "keeps", $"echo saved >>/data/dump; {Idle}", "--constraint", $"node.hostname=={c[2].Name}");
+        await c.UntilPrintsAsync("stays on node", "service", "why", "keeps");
+        string volume = Regex.Match(await c.Skep.OkAsync("service", "why", "keeps"), "[0-9a-f]{64}").Value;
+        string tasks = Path.Combine(worker.StateDirectory, "worker", "tasks");
+        await Wait.Until("the worker has stored that", () => File.ReadAllText(tasks).Contains(volume, StringComparison.Ordinal));
+
+        worker.Signal(Posix.Terminate);
+        await worker.EndedAsync();
+        worker.Program = Release.V0_3.Swarmd;
+        Assert.NotEqual(0, await worker.Start().EndedAsync());
+        Assert.Contains("a newer version wrote it", worker.Log, StringComparison.Ordinal);
+
+        worker.Program = Programs.Swarmd;
+        worker.Start();
+        await c.UntilPrintsAsync("saved\n", "exec", "keeps.1", "cat", "/data/dump");
+        await c.RemoveAsync("keeps");
+        await c.UntilAsync("its volume is deleted", async () => (await c.Skep.CtlAsync("volume", "rm", volume)).Exit == 0);
+    }
+
+    [Fact]
+    public async Task A_new_service_finds_the_files_that_were_just_copied_into_a_volume()
+    {
+        LanCluster c = await fixture.GetAsync();
+        foreach (LanNode node in c.Nodes)
+        {
+            string volume = $"copied-{node.Name}";
+            await c.Outside.RunAsync($"{CondaPrograms.Docker} -H unix://{node.Machine.Engine.Socket} volume create {volume}");
+            await c.Outside.RunAsync($"echo copied >{new CountingService(c, volume).FileOn(node, "file")}");
+
+            await CreateAsync(c, volume, Idle, "--mount", $"type=volume,source={volume},target=/data");
+
+            Assert.Equal(node, c.NodeOf((await c.Skep.RunsAsync(volume, 1))[0]));
+            await c.RemoveAsync(volume);
+        }
     }
 
     [Fact]
@@ -141,8 +183,11 @@ public sealed class Data_in_other_places(Data_in_other_places.TwoNodes fixture) 
             [.. (await c[2].Machine.Engine.GetAsync("/containers/json")).EnumerateArray().Select(static e => $"{e.GetProperty("Id")}")];
     }
 
-    private static Task<string> CreateAsync(LanCluster c, string name, string script) => c.Skep.OkAsync(
-        "service", "create", "--name", name, "--image", Image, "--update-monitor", "1s", "--command", "/bin/sh", "--args", $"-c,{script}");
+    private static Task<string> CreateAsync(LanCluster c, string name, string script, params string[] flags) => c.Skep.OkAsync(
+    [
+        "service", "create", "--name", name, "--image", Image, "--update-monitor", "1s", "--command", "/bin/sh", "--args", $"-c,{script}",
+        .. flags,
+    ]);
 
     private static async Task<IEnumerable<string>> VolumesOnAsync(LanNode node) =>
         (await node.Machine.Engine.GetAsync("/volumes")).GetProperty("Volumes") is { ValueKind: System.Text.Json.JsonValueKind.Array } all

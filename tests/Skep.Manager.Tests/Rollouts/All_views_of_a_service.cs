@@ -27,6 +27,11 @@ public sealed class All_views_of_a_service
         ["is a job that completes"] = new(State.Complete, "exit", AsJob),
         ["is a job that fails"] = new(State.Failing, "crash", AsJob, ProblemSeverity.Warning),
         ["exits with 0 although it has a port"] = new(State.Failing, "exit", WithPortAndNoRestart, ProblemSeverity.Critical),
+        ["has replicas that exit with 0 one after another"] = new(State.Complete, "exit-in-turn", TwoWithoutRestart),
+        ["has a replica that exits with 0 beside one that runs"] =
+            new(State.Failing, "exit-once", TwoWithoutRestart, ProblemSeverity.Warning),
+        ["exits with 0 behind a health check, on a node that cannot tell why"] =
+            new(State.Failing, "exit", CheckedWithoutRestart, ProblemSeverity.Critical),
         ["exits with 0 until its attempts run out"] =
             new(State.Failing, "exit", static s => s.Task.Restart = Policy(Restart.Any, attempts: 1), ProblemSeverity.Critical),
         ["fails and is not restarted"] =
@@ -55,7 +60,11 @@ public sealed class All_views_of_a_service
     {
         Situation situation = Situations[name];
         var c = new RolloutCluster();
-        c.Manager.FateOf = static task => task.Spec.Container.Image == "exit" ? Fate.CompletesAfter(1) : StackCluster.FateOf(task);
+        c.Manager.FateOf = FateOf;
+        foreach (string id in (string[])["n1", "n2", "n3"])
+        {
+            c.Manager.Change(id, static node => node.Description.Engine.Labels[SkepMark.EngineLabel] = "0.3.0");
+        }
         c.Stacks.Start(Shop.Of(Shop.Service("it", situation.Image).With(situation.Change ?? (static _ => { }))));
         c.Manager.RunUntil(() => c.Stacks.Service("it") is not null, "the service exists");
         Service requested = c.Stacks.Service("it")!;
@@ -72,6 +81,18 @@ public sealed class All_views_of_a_service
         Assert.Equal(isWell, c.Stacks.Troubled().Count == 0);
         Assert.Equal(isWell, c.Stacks.Why.Digest.Snapshot().RevisionsOf(requested).All[0].State == RevisionState.Healthy);
     }
+
+    private static Fate FateOf(SwarmTask task) => (task.Spec.Container.Image, task.Slot) switch
+    {
+        ("exit", _) or ("exit-once" or "exit-in-turn", 1) => Fate.CompletesAfter(1),
+        ("exit-in-turn", _) => Fate.CompletesAfter(20),
+        _ => StackCluster.FateOf(task),
+    };
+
+    private static void TwoWithoutRestart(ServiceSpec spec) => (spec.Replicated.Replicas, spec.Task.Restart) = (2, Policy(Restart.None));
+
+    private static void CheckedWithoutRestart(ServiceSpec spec) =>
+        (spec.Task.Container.Healthcheck, spec.Task.Restart) = (new() { Test = { "CMD", "true" } }, Policy(Restart.OnFailure));
 
     private static RestartPolicy Policy(Restart condition, ulong attempts = 0) => new() { Condition = condition, MaxAttempts = attempts };
 

@@ -21,6 +21,7 @@ public sealed class A_stack_from_one_machine
             node.Description.Engine.Labels[LabelLevel.EngineLabel] = "3";
             tx.Update(node);
         }
+        FinalizedRelease.Write(tx);
     });
 
     [Fact]

@@ -46,14 +46,14 @@ public sealed class The_compact_format : IProposer, IDisposable
 
         await _leader.UpdateAsync(static tx => tx.UpgradeFormat());
 
-        Assert.Equal(StoreFormat.Compact, _follower.Format);
+        Assert.Equal(StoreFormat.Latest, _follower.Format);
         Assert.Throws<InvalidProtocolBufferException>(() => InternalRaftRequest.Parser.ParseFrom(_log[^1]));
         await Assert.ThrowsAsync<InvalidProtocolBufferException>(async () => Snapshot.Parser.ParseFrom(await SnapshotAsync()));
     }
 
     [Fact]
     public void Has_a_number_by_which_a_later_format_is_rejected() =>
-        Assert.Contains("format 3", Assert.Throws<InvalidDataException>(() => _follower.Apply(1, [0, 3])).Message);
+        Assert.Contains("format 4", Assert.Throws<InvalidDataException>(() => _follower.Apply(1, [0, 4])).Message);
 
     [Theory]
     [InlineData(1)]
@@ -76,7 +76,7 @@ public sealed class The_compact_format : IProposer, IDisposable
                 await new StoreStateMachine(_follower).RestoreSnapshotAsync(_leader.Version, snapshot, CancellationToken.None);
                 AssertSameObjects();
             }
-            Assert.Equal(round < 20 ? StoreFormat.Original : StoreFormat.Compact, _follower.Format);
+            Assert.Equal(round < 20 ? StoreFormat.Original : StoreFormat.Latest, _follower.Format);
         }
     }
 

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Membership;
+using Skep.Manager.Volumes;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Contract = Docker.Swarmkit.V1.Control;
@@ -32,6 +33,9 @@ public sealed partial class ControlService : Contract.ControlBase
         _time = time;
         _logger = logger;
     }
+
+    /// <summary>Null if there are no nodes to ask.</summary>
+    internal UnrecordedVolumes? Unrecorded { get; init; }
 
     private Timestamp Now => Timestamp.FromDateTimeOffset(_time.GetUtcNow());
 

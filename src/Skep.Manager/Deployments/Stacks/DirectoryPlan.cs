@@ -69,9 +69,9 @@ internal sealed class DirectoryPlan(IStoreView view, StackSpec stack, LabelScope
                 $"a service still has its data for {name} in the earlier place, as after a failed deployment: "
                 + $"choose with --directory {name}=bind or {name}=volume");
         }
-        if (Record() is not null && view.List<Node>().FindManagerWithout(Feature.ProjectDirectories) is { } old)
+        if (Record() is not null && FinalizedRelease.WhyNot(view, Feature.ProjectDirectories, "binding a project's directory") is { } why)
         {
-            errors.Add("directories", $"binding a project's directory needs Skep 0.4 on all managers: upgrade {ObjectNames.Of(old)}");
+            errors.Add("directories", why);
         }
     }
 

@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Volumes;
@@ -145,13 +144,20 @@ internal sealed class ProjectDirectories(ClusterStore store, FindDirectories sea
             : null;
     }
 
+    // The choice between binding and copying is permanent, so it must not depend on an engine that is restarting.
+    private bool HasHadEngine(Node node) =>
+        NodeTraits.HasEngine(node.Description) || store.Read(view => StoredVolumes.Inventories.Find(view, node.Id)) is not null;
+
     // A client in a container may share the node's kernel and network, and have other files.
     private async Task<Node?> FindClientAsync(FindDirectoriesRequest request, IStoreLists all, CancellationToken ct)
     {
         List<Node> candidates =
         [
-            .. all.List<Node>().Where(node => request.BootId.Length > 0 && node.Description?.Engine is { EngineVersion.Length: > 0 } engine
-                && engine.Labels.GetValueOrDefault(SkepMark.BootLabel) == request.BootId).OrderBy(NodeNames.Of, StringComparer.Ordinal),
+            .. all.List<Node>()
+                .Where(node => request.BootId.Length > 0
+                    && node.Description?.Engine?.Labels.GetValueOrDefault(SkepMark.BootLabel) == request.BootId)
+                .Where(HasHadEngine)
+                .OrderBy(NodeNames.Of, StringComparer.Ordinal),
         ];
         if (candidates.Count == 0)
         {
@@ -160,8 +166,9 @@ internal sealed class ProjectDirectories(ClusterStore store, FindDirectories sea
         BindSearch found = await search(candidates, [request.ProjectPath], ct);
         if (found is { Found: [], Silent: [var silent, ..] })
         {
-            throw new RpcException(new(
-                StatusCode.FailedPrecondition, $"this machine is node {NodeNames.Of(silent)}, which does not respond: start its swarmd"));
+            throw Refusal.Precondition(
+                $"this machine is node {NodeNames.Of(silent)}, which does not respond: start its swarmd and its container engine, or run "
+                + "the command on another machine");
         }
 
         // Nodes report no inode for a network file system, or if their swarmd runs in a container.

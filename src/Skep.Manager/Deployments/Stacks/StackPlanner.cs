@@ -167,7 +167,8 @@ internal sealed class StackPlanner
             _stack.Services.Count == 0,
             "services",
             "the stack has no services: add one or activate a profile, or remove the stack with swarmctl stack rm");
-        if (_stack.Services.Any(static s => FixedAddresses.Of(s.Spec).Any()) && FixedAddresses.WhyUnsupported(_cluster.Nodes) is { } why)
+        if (_stack.Services.Any(static s => FixedAddresses.Of(s.Spec).Any())
+            && _store.Read(static view => FinalizedRelease.WhyNot(view, Feature.FixedAddresses, "a fixed address")) is { } why)
         {
             errors.Add("services", why);
         }

@@ -50,13 +50,6 @@ internal static class StackVolumes
         }
     }
 
-    /// <summary>The named local volumes of a stack that have no record.</summary>
-    public static List<string> Unrecorded(IStoreView view, StackSpec stack) =>
-    [
-        .. stack.Services.SelectMany(static service => MountsOf(service.Spec)).Where(NamedVolumes.IsLocal)
-            .Select(static mount => mount.Source).Distinct().Where(name => StoredVolumes.Find(view, name) is null),
-    ];
-
     /// <summary>Adds to a plan where the volumes of these services are, and what keeps it from finding their data.</summary>
     public static void Plan(ClusterStore store, Lazy<FoundVolumes> found, IEnumerable<ResolvedService> services, StackPlan plan)
     {

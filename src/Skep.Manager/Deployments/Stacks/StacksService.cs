@@ -149,7 +149,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     {
         StackLimits.Check(stack);
         await UntilChangedNetworksAreGoneAsync(stack, ct);
-        await AskForUnrecordedVolumesAsync(stack, ct);
+        await new UnrecordedVolumes(store, RefreshVolumes).RefreshAsync(stack.Services.Select(static service => service.Spec), ct);
         const uint Code = (uint)StatusCode.FailedPrecondition;
         List<string> errors = await Directories.InspectAsync(stack, ct);
         return errors.ConvertAll(static text => new SpecProblem { Field = "directories", Message = text, Code = Code });
@@ -227,22 +227,6 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         {
             _gate.Release();
         }
-    }
-
-    // A script may have put data into a volume a moment ago. The nodes that are known to have one of the names come first.
-    private Task AskForUnrecordedVolumesAsync(StackSpec stack, CancellationToken ct)
-    {
-        List<string> names = store.Read(view => StackVolumes.Unrecorded(view, stack));
-        if (names.Count == 0)
-        {
-            return Task.CompletedTask;
-        }
-        IStoreLists all = store.CaptureLists();
-        var found = FoundVolumes.From(all);
-        IEnumerable<Node> nodes = all.List<Node>()
-            .Where(static node => node.Supports(Feature.VolumeIdentities) && !TaskFacts.IsUnreachable(node))
-            .OrderByDescending(node => names.Exists(name => found.On(node.Id, name) is not null));
-        return RefreshVolumes(nodes.Take(NodeVolumes.MaxNodesAsked), ct);
     }
 
     // A stack that was just removed gets its networks back if they are declared as before. Otherwise they must go first.

@@ -82,7 +82,7 @@ internal sealed record StepProgress(string Text)
             string why = new ServiceExplainer(cluster).FirstReason(service)?.Summary ?? service.UpdateStatus!.Message;
             return Failed(why) with { HasGivenUp = hasGivenUp };
         }
-        if (health.Failure is { } failure)
+        if ((health.Failure ?? health.FindEarlyExit(cluster.Now)) is { } failure)
         {
             return Failed(Describe(failure, view, cluster)) with { HasGivenUp = hasGivenUp };
         }
@@ -108,6 +108,7 @@ internal sealed record StepProgress(string Text)
         bool HasStarted(SlotProgress slot) => slot.IsDone || (!slot.IsOutdated && slot.Task.Observed() switch
         {
             TaskState.Running => slot.State != SlotState.Lost,
+            TaskState.Complete => slot.State == SlotState.ExitedEarly,
             TaskState.Starting => slot.State != SlotState.Lost && cluster.Now - slot.Task.ReportedAt() >= StartTime,
             _ => false,
         });

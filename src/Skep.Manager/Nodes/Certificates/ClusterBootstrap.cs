@@ -63,7 +63,7 @@ public static class ClusterBootstrap
                     if (ClusterObject.Find(tx) is null)
                     {
                         tx.Create(FirstCluster.Create(firstManager.ClusterId, root, settings));
-                        tx.UpgradeFormat();
+                        FinalizedRelease.Write(tx);
                     }
 
                     if (tx.Get<Node>(firstManager.NodeId) is null)

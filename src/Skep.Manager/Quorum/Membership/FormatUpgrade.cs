@@ -18,7 +18,7 @@ internal static class FormatUpgrade
             {
                 return $"manager {NodeNames.Of(node)} is not up, so its version is unknown: start it, or demote it";
             }
-            if (!node.Supports(Feature.StoreFormat2))
+            if (!node.Supports(Feature.StoreFormat3))
             {
                 return $"manager {NodeNames.Of(node)} runs Skep {SkepMark.VersionOf(node)}: upgrade it first";
             }
@@ -29,7 +29,8 @@ internal static class FormatUpgrade
     /// <exception cref="Grpc.Core.RpcException">A manager of this version could not read the store.</exception>
     public static void CheckNewManager(int format, string nodeId, string? version)
     {
-        if (format == StoreFormat.Compact && !Feature.StoreFormat2.IsIn(version))
+        Feature needed = format == StoreFormat.Latest ? Feature.StoreFormat3 : Feature.StoreFormat2;
+        if (format != StoreFormat.Original && !needed.IsIn(version))
         {
             throw Refusal.Precondition(
                 $"node {nodeId} cannot become a manager: Skep {UserText.Short(version ?? "")} cannot read this cluster's store "

@@ -51,7 +51,7 @@ public sealed class ManagersService(
 
         void Upgrade(WriteTransaction tx)
         {
-            if (store.Format == StoreFormat.Compact)
+            if (store.Format == StoreFormat.Latest)
             {
                 return;
             }
@@ -59,7 +59,7 @@ public sealed class ManagersService(
             {
                 throw Refusal.Precondition(reason);
             }
-            tx.UpgradeFormat();
+            FinalizedRelease.Write(tx);
         }
     }
 
@@ -71,7 +71,8 @@ public sealed class ManagersService(
         status.AnsweredBy = ownNodeId;
         status.Silence = Dispatcher?.DescribeSilence();
         List<Node> nodes = store.Read(static view => view.List<Node>().ToList());
-        status.CanFinalizeUpgrade = store.Format < StoreFormat.Compact && FormatUpgrade.WhyNotYet(nodes, members) is null;
+        status.StoreFormat = (uint)store.Format;
+        status.CanFinalizeUpgrade = store.Format < StoreFormat.Latest && FormatUpgrade.WhyNotYet(nodes, members) is null;
         foreach (ManagerMember member in status.Members)
         {
             Name(member, nodes);

@@ -126,7 +126,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
 
     // The newest task of each slot that should have a running task and has none.
     private IEnumerable<SwarmTask> AbandonedSlots(Service service) =>
-        cluster.HealthOf(service).View.Slots.Where(static slot => slot.State == SlotState.GivenUp).Select(static slot => slot.Task);
+        cluster.HealthOf(service).View.Slots.Where(static slot => slot.IsAbandoned).Select(static slot => slot.Task);
 
     private IEnumerable<Reason> ServiceWideReasons(Service service, TaskCounts count) => (cluster.ScheduleOf(service) is { } schedule
         ? ScheduleExplainer.Explain(schedule, service.Spec.Annotations.Name)

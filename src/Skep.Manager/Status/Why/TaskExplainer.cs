@@ -7,7 +7,6 @@ using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.V1;
 using Kind = Skep.V1.Reason.Types.Kind;
-using SlotState = Skep.Specs.Convergence.SlotState;
 
 namespace Skep.Manager.Why;
 
@@ -154,7 +153,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     }
 
     private bool HasExitedTooEarly(SwarmTask task) => cluster.Service(task.ServiceId) is { } service
-        && cluster.HealthOf(service).View.Slots.Any(slot => slot.State == SlotState.GivenUp && slot.Task.Id == task.Id);
+        && cluster.HealthOf(service).View.Slots.Any(slot => slot.IsAbandoned && slot.Task.Id == task.Id);
 
     // The task that keeps the slot while this one is prepared: in an update, in a drain, or until a lost task's successor has a node.
     private SwarmTask? Predecessor(SwarmTask task) => cluster.SlotOf(task).Tasks

@@ -70,7 +70,7 @@ internal sealed partial class VolumeChecker(
         VolumeInstructions instructions = store.Read(view => Instruct(view, node, report));
         instructions.MergeFrom(ofBinds);
         instructions.IsProvisional = report.ImageVolumes.Count + report.BindSources.Count > 0
-            && store.Read(static view => view.List<Node>().FindManagerWithout(Feature.FoundData)) is not null;
+            && !store.Read(static view => FinalizedRelease.Has(view, Feature.FoundData));
         return instructions;
     }
 

@@ -25,7 +25,7 @@ internal static class ServiceData
     {
         bool isWanted = SkepLabels.Of(service)[label] is not null
             || Feature.FoundData.IsIn(ServiceRevisions.Stored.Find(view, service.Id)?.CreatedByVersion);
-        return isWanted && HostBinds.HasOneWriter(service.Spec) && view.List<Node>().FindManagerWithout(Feature.FoundData) is null;
+        return isWanted && HostBinds.HasOneWriter(service.Spec) && FinalizedRelease.Has(view, Feature.FoundData);
     }
 
     /// <summary>Sets one of the <see cref="DataLabels"/>. This is no update: the spec's version stays, and no task is replaced.</summary>

@@ -18,6 +18,8 @@ internal sealed class DataNotes(IStoreView view, Service service)
 
     private string Update => $"swarmctl service update {Name}";
 
+    private string FinalizeFirst => FinalizedRelease.Has(view, Feature.FoundData) ? "" : $"{FinalizedRelease.Command}, and then ";
+
     private string IfCache => $"If it is a cache: {Update} --label-add {SkepLabels.Volumes.Name}={SkepLabels.PerNode}";
 
     /// <summary>The volumes of the image and the directories that pin the service.</summary>
@@ -40,7 +42,8 @@ internal sealed class DataNotes(IStoreView view, Service service)
     }
 
     /// <summary>The data that a new task would not find.</summary>
-    public IEnumerable<Reason> Risks() => UnkeptVolumes().Concat(HiddenVolumes()).Concat(UnpinnedBinds()).Concat(SpreadReplicas());
+    public IEnumerable<Reason> Risks() =>
+        UnkeptVolumes().Concat(HiddenVolumes()).Concat(OtherVolumes()).Concat(UnpinnedBinds()).Concat(SpreadReplicas());
 
     /// <summary>Warnings about a node's tasks whose replacements on other nodes would start without their data.</summary>
     public static IEnumerable<string> OfDrain(IStoreView view, string nodeId)
@@ -66,7 +69,7 @@ internal sealed class DataNotes(IStoreView view, Service service)
             return [];
         }
         string keep = canKeep
-            ? $"To keep it: {Update} --force --label-add {SkepLabels.ImageVolumes.Name}={SkepLabels.Keep}"
+            ? $"To keep it: {FinalizeFirst}{Update} --force --label-add {SkepLabels.ImageVolumes.Name}={SkepLabels.Keep}"
             : "To keep new data, mount a named volume there";
         return ServiceData.UnkeptPaths(view, service).Select(path => new Reason
         {
@@ -85,6 +88,17 @@ internal sealed class DataNotes(IStoreView view, Service service)
             Mend = "To take the data along, restore a backup of that volume into the new one. Then delete it with swarmctl volume rm",
         };
 
+    private IEnumerable<Reason> OtherVolumes() =>
+        from other in ServiceData.Of(view, service).OtherVolumes
+        let copy = StoredVolumes.Find(view, other.Key)?.CopyFor(Name)
+        where copy is not null
+        select new Reason
+        {
+            Summary = $"another task has written to {UserText.Short(other.Value)} on node {copy.NodeName}, and the service does not use "
+                + $"that data: volume {other.Key}",
+            Mend = "To use it instead, restore a backup of that volume into the service's volume. Then delete it with swarmctl volume rm",
+        };
+
     private IEnumerable<Reason> UnpinnedBinds()
     {
         string nodeId = ServiceData.Of(view, service).UnpinnedNodeId;
@@ -94,7 +108,7 @@ internal sealed class DataNotes(IStoreView view, Service service)
             yield return new()
             {
                 Summary = $"it writes to directory {BoundPaths()} of its node, but its next task may start on another",
-                Mend = $"To keep it there: {BindAdvice.SetNode(Name, nodeId)}. {IfCache}",
+                Mend = $"To keep it there: {FinalizeFirst}{BindAdvice.SetNode(Name, nodeId)}. {IfCache}",
             };
         }
     }

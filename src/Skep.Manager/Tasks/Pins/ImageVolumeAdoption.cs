@@ -130,6 +130,10 @@ internal static class ImageVolumeAdoption
             {
                 kept.Add(new(task.Slot, volume.Name, volume.Path));
             }
+            else if (ServiceData.Of(tx, service).OtherVolumes.Count < ImageVolumes.MaxPerService)
+            {
+                ServiceData.Change(tx, service, found => found.OtherVolumes[volume.Name] = volume.Path);
+            }
         }
         if (kept.Count == known)
         {

@@ -30,6 +30,7 @@ public abstract class OperationCluster : VolumeCluster
         {
             Cluster.Change(node, static n => n.Description.Engine.Labels[SkepMark.EngineLabel] = SkepMark.Version);
         }
+        Cluster.Write(FinalizedRelease.Write);
         ChangeLeader();
     }
 

@@ -201,6 +201,42 @@ public sealed class A_volume_of_the_image : AgentCluster
     });
 
     [Fact]
+    public Task After_an_upgrade_it_pins_nothing_until_that_is_finalized() => RunAsync(() =>
+    {
+        Cluster.Write(static tx => tx.Remove<Resource>("skep.finalized-release.v1.cluster"));
+        Deploy(_file.Cache);
+        Run(5);
+        Assert.Empty(ImageVolumes.Of(Cluster.Service(IdOf("cache")).Spec));
+        Assert.Contains("To keep it: swarmctl cluster finalize-upgrade", AdviceFor("cache"), StringComparison.Ordinal);
+
+        Cluster.Write(FinalizedRelease.Write);
+        Run(35);
+
+        Assert.Contains("stays on node", AdviceFor("cache"), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_write_that_a_lost_node_could_not_report_is_named_when_it_returns() => RunAsync(() =>
+    {
+        SavesAtStop = true;
+        Deploy(_file.Cache);
+        string lost = NodeOfTask("cache");
+        Agents[lost].Disconnect();
+        Disks.Data[(lost, Assert.Single(Assert.Single(Containers).Mounts).Volume)] = 1;
+        Agents[lost].Engine.KillAll();
+        Cluster.Set(lost, NodeStatus.Types.State.Down);
+        RunUntil(() => Containers.Any());
+        Change("cache", static spec => spec.Task.ForceUpdate++);
+        RunUntil(() => ImageVolumes.Of(Cluster.Service(IdOf("cache")).Spec).Count > 0);
+
+        Cluster.Set(lost, NodeStatus.Types.State.Ready);
+        Agents[lost].Connect();
+        Run(20);
+
+        Assert.Contains($"another task has written to {Cache} on node {lost}", AdviceFor("cache"), StringComparison.Ordinal);
+    });
+
+    [Fact]
     public Task A_client_cannot_name_the_volumes_that_a_service_keeps() => RunAsync(() =>
     {
         string foreign = $"1:{new string('a', 64)}:/stolen";

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
@@ -45,7 +46,7 @@ public sealed partial class ControlService
 
     public override async Task<CreateServiceResponse> CreateService(CreateServiceRequest request, ServerCallContext context)
     {
-        Service service = await AdmitAsync(ServiceRules.Check(request.Spec), a => a.CreateService(request.Spec), context);
+        Service service = await AdmitServiceAsync(request.Spec, a => a.CreateService(request.Spec), context);
         LogChange("service", service.Spec.Annotations.Name, service.Id, "created");
         return new CreateServiceResponse { Service = service };
     }
@@ -59,7 +60,7 @@ public sealed partial class ControlService
         var errors = new SpecErrors();
         errors.CheckKnown(request.Rollback, "", "UpdateServiceRequest: rollback");
         errors.ThrowFirst();
-        Service service = await AdmitAsync(ServiceRules.Check(request.Spec), a => a.UpdateService(request), context);
+        Service service = await AdmitServiceAsync(request.Spec, a => a.UpdateService(request), context);
         bool isRollback = request.Rollback == UpdateServiceRequest.Types.Rollback.Previous;
         LogChange("service", service.Spec.Annotations.Name, service.Id, isRollback ? "rolled back" : "updated");
         return new UpdateServiceResponse { Service = service };
@@ -92,5 +93,16 @@ public sealed partial class ControlService
             RunningTasks = counts.RunningTasks,
             CompletedTasks = counts.CompletedTasks,
         };
+    }
+
+    private async Task<Service> AdmitServiceAsync(ServiceSpec spec, Func<Admission, Service?> admit, ServerCallContext? context)
+    {
+        SpecErrors errors = ServiceRules.Check(spec);
+        errors.ThrowFirst();
+        if (Unrecorded is not null && !spec.IsGlobal() && !SkepLabels.Requested(spec).HasPerNodeVolumes)
+        {
+            await Unrecorded.RefreshAsync([spec], context?.CancellationToken ?? default);
+        }
+        return await AdmitAsync(errors, admit, context);
     }
 }

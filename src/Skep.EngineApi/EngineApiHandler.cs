@@ -27,7 +27,7 @@ public sealed class EngineApiHandler : IDisposable
         _logger = logger;
         _engine = new(options.IsReadOnly ? null : options.Engine, options.Time, logger);
         _events = new(options.Manager, options.Time, logger);
-        _routes = new(_engine, new SystemRoutes(_engine, options.NodeId), new EventRoutes(_events, _engine, options.Time));
+        _routes = new(options, _engine, new SystemRoutes(_engine, options.NodeId), new EventRoutes(_events, _engine, options.Time));
     }
 
     public async Task HandleAsync(HttpContext context)

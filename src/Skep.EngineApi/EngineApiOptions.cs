@@ -16,6 +16,9 @@ public sealed record EngineApiOptions
     /// <summary>The node's container engine, as <c>unix:///PATH</c>; null if it has none.</summary>
     public Uri? Engine { get; init; }
 
+    /// <summary>Returns null while the node cannot attach containers to the cluster's networks.</summary>
+    public Func<INetworkAttacher?> Attacher { get; init; } = static () => null;
+
     /// <summary>Whether only the read-only routes are served. The engine is never contacted in this mode.</summary>
     public bool IsReadOnly { get; init; }
 

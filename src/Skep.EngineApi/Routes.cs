@@ -8,7 +8,7 @@ using Skep.EngineApi.Swarm;
 namespace Skep.EngineApi;
 
 /// <summary>Decides who serves a request: the cluster, the node's engine, or nobody.</summary>
-internal sealed class Routes(LocalEngine engine, SystemRoutes system, EventRoutes events) : IDisposable
+internal sealed class Routes(EngineApiOptions options, LocalEngine engine, SystemRoutes system, EventRoutes events) : IDisposable
 {
     // No path below these reaches the engine, which would otherwise create or change a swarm of its own.
     private static readonly HashSet<string> SwarmRoots =
@@ -25,9 +25,7 @@ internal sealed class Routes(LocalEngine engine, SystemRoutes system, EventRoute
         bool isSwarm = request.Path is [var root, ..] && SwarmRoots.Contains(root);
         if (!request.IsManager && !isSwarm && engine.Exists)
         {
-            // Some clients negotiate the API version from the body of this response.
-            bool asksForVersion = request is { Method: "GET", Path: ["version"] };
-            await (asksForVersion ? system.VersionAsync(request) : engine.ForwardAsync(request));
+            await (ServeOnWorker(request) ?? ServeContainers(request) ?? engine.ForwardAsync(request));
             return;
         }
         request.Version.CheckSupported();
@@ -46,7 +44,8 @@ internal sealed class Routes(LocalEngine engine, SystemRoutes system, EventRoute
                 "this socket is read-only: it serves only GET of /_ping, /version, /info, /events, /services, "
                 + "/tasks, /nodes and /networks");
         }
-        await (serving ?? ServeOther(request) ?? (isSwarm ? throw ApiException.PageNotFound() : EngineRoutes.ServeAsync(request, engine)));
+        serving ??= ServeOther(request) ?? ServeContainers(request);
+        await (serving ?? (isSwarm ? throw ApiException.PageNotFound() : EngineRoutes.ServeAsync(request, engine)));
     }
 
     public void Dispose()
@@ -62,14 +61,35 @@ internal sealed class Routes(LocalEngine engine, SystemRoutes system, EventRoute
         ["version"] => system.VersionAsync(r),
         ["info"] => system.InfoAsync(r),
         ["events"] => events.StreamAsync(r),
-        ["services"] => ServiceRoutes.ListAsync(r),
-        ["services", var id] => ServiceRoutes.InspectAsync(r, id),
+        ["services"] => ServiceRoutes.ListAsync(r, options.NodeId()),
+        ["services", var id] => ServiceRoutes.InspectAsync(r, id, options.NodeId()),
         ["tasks"] => _tasks.ListAsync(r),
         ["tasks", var id] => TaskRoutes.InspectAsync(r, id),
         ["nodes"] => NodeRoutes.ListAsync(r),
         ["nodes", var id] => NodeRoutes.InspectAsync(r, id),
         ["networks"] => _networks.ListAsync(r),
         ["networks", var id] => _networks.InspectAsync(r, id),
+        _ => null,
+    };
+
+    // Some clients negotiate the API version from the body of /version.
+    private Task? ServeOnWorker(ApiRequest r) => (r.Method, r.Path) switch
+    {
+        ("GET", ["version"]) => system.VersionAsync(r),
+        ("GET", ["info"]) => system.InfoAsync(r),
+        ("GET", ["networks"]) => _networks.ListAsync(r),
+        ("GET", ["networks", var id]) => _networks.InspectAsync(r, id),
+        ("POST", ["networks", "prune"]) => _networks.PruneAsync(r),
+        _ => null,
+    };
+
+    private Task? ServeContainers(ApiRequest r) => (r.Method, r.Path) switch
+    {
+        _ when !engine.Exists => null,
+        ("GET", ["containers", "json"]) => ContainerRoutes.ListAsync(r, engine),
+        ("GET", ["containers", _, "json"]) => ContainerRoutes.InspectAsync(r, engine),
+        ("POST", ["containers", "create"]) when options.Attacher() is { } attacher =>
+            new ContainerCreation(engine, attacher).CreateAsync(r),
         _ => null,
     };
 

@@ -1,3 +1,5 @@
+using System.IO.Enumeration;
+using Google.Protobuf.WellKnownTypes;
 using Skep.Storage.Trees;
 using Skep.V1;
 using Kind = Skep.V1.BindSource.Types.Kind;
@@ -7,6 +9,10 @@ namespace Skep.Storage;
 /// <summary>Looks at the source of a bind mount.</summary>
 public static class HostDirectory
 {
+    private const int MaxEntries = 1_000;
+
+    private static readonly EnumerationOptions Recursive = new() { RecurseSubdirectories = true, AttributesToSkip = 0 };
+
     // The magic numbers of statfs(2) for what is shared between machines, or in memory: NFS, SMB, CIFS, SMB2, Ceph, FUSE, 9P,
     // Lustre, AFS, GFS2, OCFS2, tmpfs and ramfs.
     private static readonly HashSet<long> NotLocal =
@@ -39,7 +45,24 @@ public static class HostDirectory
             return new() { Path = path, Kind = Kind.Missing };
         }
         bool hasData = Directory.EnumerateFileSystemEntries(path).Any(static entry => Path.GetFileName(entry) != "lost+found");
-        return new() { Path = path, Kind = Kind.Directory, HasData = hasData, Inode = directory.Status.Number };
+        return new()
+        {
+            Path = path,
+            Kind = Kind.Directory,
+            HasData = hasData,
+            Inode = directory.Status.Number,
+            ModifiedAt = LatestChange(path).ToTimestamp(),
+        };
+    }
+
+    // The enumeration is breadth-first.
+    private static DateTimeOffset LatestChange(string path)
+    {
+        var times = new FileSystemEnumerable<DateTimeOffset>(path, static (ref entry) => entry.LastWriteTimeUtc, Recursive)
+        {
+            ShouldRecursePredicate = static (ref entry) => !entry.Attributes.HasFlag(FileAttributes.ReparsePoint),
+        };
+        return times.Take(MaxEntries).DefaultIfEmpty(DateTimeOffset.UnixEpoch).Max();
     }
 
     private static bool IsLocal(Inode directory)

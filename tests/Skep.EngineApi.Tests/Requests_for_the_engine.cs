@@ -149,9 +149,9 @@ public sealed class Requests_for_the_engine : TestApi
     public async Task Are_all_that_a_worker_serves()
     {
         IsManager = false;
-        Engine.Respond("/info", "the engine's");
+        Engine.Respond("/images/json", "the engine's");
 
-        Assert.Equal("the engine's", (await GetAsync("/info")).Text);
+        Assert.Equal("the engine's", (await GetAsync("/images/json")).Text);
         Assert.StartsWith("This node is not a swarm manager.", (await GetAsync("/services")).Error.Item2, StringComparison.Ordinal);
     }
 

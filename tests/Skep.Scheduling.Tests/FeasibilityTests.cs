@@ -70,6 +70,22 @@ public sealed class FeasibilityTests
     }
 
     [Fact]
+    public void A_unit_that_is_requested_by_name_is_given_to_one_task()
+    {
+        static GenericResource Gpu(string name) => new() { NamedResourceSpec = new() { Kind = "gpu", Value = name } };
+        var state = new NodeState(Plain.With(static n => n.Description.Resources.Generic.Add([Gpu("a"), Gpu("b")])));
+        SwarmTask task = A.Task("t").With(static t => t.Spec.Resources = new() { Reservations = new() { Generic = { Gpu("b") } } });
+        var asked = TaskRequirements.Of(task);
+
+        IReadOnlyList<GenericResource> given = state.ChooseGeneric(asked);
+        state.Put("t", asked, given);
+
+        Assert.Equal([Gpu("b")], given);
+        Assert.Equal(1, state.FreeGeneric("gpu"));
+        Assert.Equal(FeasibilityFilters.Resources, Feasibility.FirstFailure(asked, state));
+    }
+
+    [Fact]
     public void Volume_network_and_log_plugins_must_be_there()
     {
         Node node = Plain.With(n =>

@@ -12,6 +12,8 @@ internal static class CondaPrograms
 
     public static string Traefik => Find("traefik");
 
+    public static string Prometheus => Find("prometheus");
+
     public static string Weed => Find("weed");
 
     private static string Find(string program)

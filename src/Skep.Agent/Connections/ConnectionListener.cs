@@ -22,6 +22,8 @@ internal sealed class ConnectionListener(
     // Requests fail while the node does not listen, so it is back soon after an election.
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan RegistryTimeout = TimeSpan.FromSeconds(5);
+
     private readonly SemaphoreSlim _free = new(MaxConnections);
     private readonly CancellationTokenSource _stopping = new();
     private readonly VolumeSessions _volumes = new(executor.Volumes, worker, Path.Combine(directory, "restic-cache"), time, logger);
@@ -116,6 +118,8 @@ internal sealed class ConnectionListener(
                 case ConnectionRequest.KindOneofCase.PullImage:
                     await executor.PullAsync(request.PullImage.Image, request.PullImage.RegistryAuth, ct);
                     return new ConnectionEnd();
+                case ConnectionRequest.KindOneofCase.ResolveImage:
+                    return await ResolveImageAsync(request.ResolveImage, ct);
                 case ConnectionRequest.KindOneofCase.RemoveVolume:
                     await (executor.Volumes?.RemoveAsync(request.RemoveVolume, ct) ?? Task.CompletedTask);
 
@@ -129,6 +133,20 @@ internal sealed class ConnectionListener(
         catch (Exception e) when (e is TaskTemporaryException or TaskRejectedException)
         {
             return new ConnectionEnd { Error = e.Message };
+        }
+    }
+
+    private async Task<ConnectionEnd> ResolveImageAsync(PullImageRequest request, CancellationToken ct)
+    {
+        using var timer = new CancellationTokenSource(RegistryTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
+        try
+        {
+            return new() { Digest = await executor.FindDigestAsync(request.Image, request.RegistryAuth, either.Token) ?? "" };
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            return new() { Error = $"the registry did not respond within {RegistryTimeout.TotalSeconds} s", IsTimeout = true };
         }
     }
 

@@ -67,6 +67,9 @@ public sealed class CompositeExecutor(IReadOnlyList<IExecutor> executors) : IExe
     public Task PullAsync(string image, string registryAuth, CancellationToken ct) =>
         Task.WhenAll(executors.Select(executor => executor.PullAsync(image, registryAuth, ct)));
 
+    public async Task<string?> FindDigestAsync(string image, string registryAuth, CancellationToken ct) =>
+        (await Task.WhenAll(executors.Select(e => e.FindDigestAsync(image, registryAuth, ct)))).OfType<string>().FirstOrDefault();
+
     public IController CreateController(SwarmTask task, ITaskDependencies dependencies)
     {
         return executors.FirstOrDefault(e => e.Handles(task))?.CreateController(task, dependencies)

@@ -40,6 +40,11 @@ public interface IExecutor : IAsyncDisposable
     /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
     Task PullAsync(string image, string registryAuth, CancellationToken ct) => Task.CompletedTask;
 
+    /// <summary>The digest that an image's registry has for its tag; null if this executor has no images.</summary>
+    /// <exception cref="TaskRejectedException">The registry has none, or refuses.</exception>
+    /// <exception cref="TaskTemporaryException">The engine or the registry does not respond.</exception>
+    Task<string?> FindDigestAsync(string image, string registryAuth, CancellationToken ct) => Task.FromResult<string?>(null);
+
     /// <summary>Creates the controller for a task, without starting or waiting for anything.</summary>
     /// <param name="task">The task; the executor must not change it.</param>
     /// <param name="dependencies">The task's own secrets and configs.</param>

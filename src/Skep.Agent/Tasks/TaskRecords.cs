@@ -36,6 +36,9 @@ internal static class TaskRecords
     public static byte[] Given(SwarmTask task) =>
         Frame(task.Spec?.Container?.Mounts.Any(ImageVolumes.IsOne) == true ? Kind.TaskWithImageVolume : Kind.Task, task.ToByteArray());
 
+    /// <summary>Whether a frame keeps an earlier release from reading the file.</summary>
+    public static bool BarsDowngrade(byte[] frame) => (Kind)frame[8] == Kind.TaskWithImageVolume;
+
     public static byte[] StatusOf(string taskId, TaskStatus status) => Frame(
         Kind.Status,
         new UpdateTaskStatusRequest.Types.TaskStatusUpdate { TaskId = taskId, Status = status }.ToByteArray());

@@ -151,6 +151,12 @@ internal sealed partial class TaskStore : IAsyncDisposable
             {
                 _liveSizeBytes -= live.Task.Length + live.Status.Length;
                 frames.Add(TaskRecords.Removed(id));
+                if (TaskRecords.BarsDowngrade(live.Task))
+                {
+                    // The next write makes a new file, without that record.
+                    _file?.Dispose();
+                    _file = null;
+                }
             }
         }
 

@@ -62,6 +62,7 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         {
             VolumeReport report = await InspectAllAsync(task, names, ct);
             report.IsStarting = isStarting;
+            report.Twin = (isStarting ? await volumes.FindTwinAsync(task, ct) : null) ?? "";
             return report;
         }
     }

@@ -60,6 +60,9 @@ public sealed record Feature(Version Since)
     /// <summary>Pulling an image before there is a task for it. The node needs it.</summary>
     public static Feature ImagePulls { get; } = new(Release04);
 
+    /// <summary>Asking a registry for a digest through the engine. The node needs it.</summary>
+    public static Feature ImageLookups { get; } = new(Release04);
+
     /// <summary>The record of the project directories that a stack binds. It needs a finalized upgrade.</summary>
     public static Feature ProjectDirectories { get; } = new(Release04);
 

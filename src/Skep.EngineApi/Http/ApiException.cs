@@ -30,6 +30,8 @@ internal sealed class ApiException(HttpStatusCode status, string message) : Exce
         BadHttpRequestException bad => new((HttpStatusCode)bad.StatusCode, bad.Message),
         OperationCanceledException or RpcException { StatusCode: StatusCode.DeadlineExceeded or StatusCode.Cancelled } => new(
             HttpStatusCode.ServiceUnavailable, "the request timed out; check the managers with `swarmctl cluster status`"),
+        RpcException { StatusCode: StatusCode.Unavailable, Status.DebugException: HttpRequestException } => new(
+            HttpStatusCode.ServiceUnavailable, "this node's manager is starting or has stopped; try again, or see the log of swarmd"),
         RpcException rpc => new(StatusOf(rpc.StatusCode), rpc.Status.Detail),
         _ => null,
     };

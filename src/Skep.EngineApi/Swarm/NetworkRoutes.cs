@@ -15,19 +15,15 @@ namespace Skep.EngineApi.Swarm;
 /// <summary>The cluster's networks, merged with the local ones of the node's engine.</summary>
 internal sealed class NetworkRoutes(LocalEngine engine)
 {
-    // The agent's label on the bridges that carry overlay networks.
-    private const string BridgeLabel = "io.skep.network.id";
-
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromMinutes(10);
 
     public async Task ListAsync(ApiRequest r)
     {
         Filters filters = r.Filters("id", "name", "driver", "label", "scope", "type", "dangling");
-        List<Network> networks = [.. (await r.NetworksAsync()).All.Where(n => !EngineNetworks.IsPredefined(n) && Matches(n, filters))];
+        List<Network> networks = [.. (await KnownAsync(r)).All.Where(n => !EngineNetworks.IsPredefined(n) && Matches(n, filters))];
         if (filters["dangling"] is [var dangling, ..])
         {
-            HashSet<string> used = [.. (await r.Control.ListServicesAsync(new(), r.Call)).Services
-                .SelectMany(static s => SpecReferences.NetworksOf(s.Spec)).Select(static n => n.Target)];
+            HashSet<string> used = r.IsManager ? await UsedAsync(r) : [.. networks.Select(static network => network.Id)];
             networks.RemoveAll(n => (n.Spec.Ingress || used.Contains(n.Id)) == (dangling is "true" or "1"));
         }
         JsonArray local = (filters.Allows("scope", static scope => scope != NetworkShapes.Scope)
@@ -52,7 +48,13 @@ internal sealed class NetworkRoutes(LocalEngine engine)
             await engine.ForwardAsync(r);
             return;
         }
-        await r.RespondAsync(json => NetworkShapes.Resource.Write(json, network));
+        JsonNode described = JsonNode.Parse(JsonResponse.Line(json => NetworkShapes.Resource.Write(json, network)))!;
+        if ((await OverlayBridges.ReadAsync(r, engine)).BridgeOf(network.Id) is { } bridge)
+        {
+            // As in Docker Swarm, only those of this node.
+            described["Containers"] = (await engine.TryGetAsync(r, $"/networks/{bridge}"))?["Containers"]?.DeepClone() ?? new JsonObject();
+        }
+        await r.RespondAsync(described);
     }
 
     public async Task CreateAsync(ApiRequest r)
@@ -112,7 +114,7 @@ internal sealed class NetworkRoutes(LocalEngine engine)
 
     public async Task ConnectAsync(ApiRequest r, string key) => await (await FindAsync(r, key) is { } network
         ? throw ApiException.Unsupported(
-            $"only services can use the cluster's network {network.Spec.Annotations.Name}: run the container with `docker service create`")
+            $"a container gets the cluster's network {network.Spec.Annotations.Name} only at its creation: use `docker run --network`")
         : engine.ForwardAsync(r));
 
     /// <summary>
@@ -121,7 +123,7 @@ internal sealed class NetworkRoutes(LocalEngine engine)
     public Task PruneAsync(ApiRequest r)
     {
         Filters filters = r.Filters();
-        var sent = new JsonObject { ["label!"] = new JsonArray((JsonNode)BridgeLabel) };
+        var sent = new JsonObject { ["label!"] = new JsonArray((JsonNode)OverlayLabels.NetworkId) };
         foreach (string key in filters.Keys)
         {
             sent[key] = new JsonArray([.. filters[key].Select(static value => (JsonNode)value)]);
@@ -129,8 +131,7 @@ internal sealed class NetworkRoutes(LocalEngine engine)
         return engine.ForwardAsync(r, query: $"?filters={Uri.EscapeDataString(sent.ToJsonString())}");
     }
 
-    private static bool IsListed(JsonNode? local) =>
-        (string?)local?["Scope"] != NetworkShapes.Scope && local?["Labels"]?[BridgeLabel] is null;
+    private static bool IsListed(JsonNode? local) => (string?)local?["Scope"] != NetworkShapes.Scope && !OverlayBridges.IsBridge(local);
 
     private static bool Matches(Network network, Filters filters) =>
         filters.Allows("id", id => network.Id.Contains(id, StringComparison.Ordinal))
@@ -140,6 +141,16 @@ internal sealed class NetworkRoutes(LocalEngine engine)
         && filters.Allows("type", static type => type == "custom")
         && filters.AllowsLabels(network.Spec.Annotations.Labels);
 
+    private static async Task<HashSet<string>> UsedAsync(ApiRequest r) =>
+    [
+        .. (await r.Control.ListServicesAsync(new(), r.Call)).Services
+            .SelectMany(static s => SpecReferences.NetworksOf(s.Spec)).Select(static n => n.Target),
+    ];
+
+    // As in Docker Swarm, a worker knows only the networks that its containers use.
+    private async Task<NetworkIndex> KnownAsync(ApiRequest r) =>
+        r.IsManager || !engine.Exists ? await r.NetworksAsync() : new((await OverlayBridges.ReadAsync(r, engine)).Networks);
+
     // Null means that the network is the engine's. The names host and bridge are the engine's unless the request asks for the swarm scope.
     private async Task<Network?> FindAsync(ApiRequest r, string key)
     {
@@ -148,7 +159,7 @@ internal sealed class NetworkRoutes(LocalEngine engine)
         {
             return engine.Exists ? null : throw Lookup.NotFound("network", key);
         }
-        NetworkIndex networks = await r.NetworksAsync();
+        NetworkIndex networks = await KnownAsync(r);
         if (networks.ByIdOrName(key) is { } exact && (exact.Id == key || !EngineNetworks.IsPredefined(exact)))
         {
             return exact;

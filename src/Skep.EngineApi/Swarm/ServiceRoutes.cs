@@ -16,7 +16,7 @@ internal static class ServiceRoutes
 {
     private const int StatusesPerCall = 1_000;
 
-    public static async Task ListAsync(ApiRequest r)
+    public static async Task ListAsync(ApiRequest r, string nodeId)
     {
         Filters filters = r.Filters("id", "name", "label", "mode", "runtime");
         var request = new ListServicesRequest
@@ -31,6 +31,7 @@ internal static class ServiceRoutes
         };
         List<Service> services = [.. (await r.Control.ListServicesAsync(request, r.Call)).Services
             .Where(s => filters.Allows("mode", mode => mode == ObjectNames.ModeOf(s.Spec)))];
+        await IngressAddresses.AddAsync(r, services, nodeId);
         Dictionary<string, ServiceStatus> statuses = [];
         foreach (string[] ids in r.Flag("status") && r.Version.Has(41) ? services.Select(static s => s.Id).Chunk(StatusesPerCall) : [])
         {
@@ -55,13 +56,14 @@ internal static class ServiceRoutes
         });
     }
 
-    public static async Task InspectAsync(ApiRequest r, string key)
+    public static async Task InspectAsync(ApiRequest r, string key, string nodeId)
     {
         Service service = await r.ServiceAsync(key);
         if (r.Flag("insertDefaults"))
         {
             service = (await r.Control.GetServiceAsync(new() { ServiceId = service.Id, InsertDefaults = true }, r.Call)).Service;
         }
+        await IngressAddresses.AddAsync(r, [service], nodeId);
         await r.RespondAsync(json => ServiceShapes.Service.Write(json, ClientForm.Of(service, r.IsReadOnly)));
     }
 

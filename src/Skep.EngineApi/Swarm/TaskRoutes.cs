@@ -16,6 +16,7 @@ internal sealed class TaskRoutes : IDisposable
     public static async Task InspectAsync(ApiRequest r, string key)
     {
         SwarmTask task = await r.TaskAsync(key);
+        await IngressAddresses.AddAsync(r, [task]);
         await r.RespondAsync(json => TaskShapes.Task.Write(json, ClientForm.Of(task, r.IsReadOnly)));
     }
 
@@ -46,6 +47,7 @@ internal sealed class TaskRoutes : IDisposable
             throw new ApiException(HttpStatusCode.ServiceUnavailable, "too many requests for all tasks; filter by service or node");
         }
         ListTasksResponse response = await r.Control.ListTasksAsync(new() { Filters = wanted }, r.Call);
+        await IngressAddresses.AddAsync(r, response.Tasks);
         await r.RespondAsync(response.Tasks, (json, task) => TaskShapes.Task.Write(json, ClientForm.Of(task, r.IsReadOnly)));
     }
 

@@ -41,7 +41,7 @@ public sealed class StorageArea
         var blobs = new BlobStore(new(imageDirectory, time), BlobStore.MeasureDisk, time, imageLog);
         var peers = new RemoteImagePeers(store, manager.Members, manager.Identity, time);
         Images = new(store, blobs, peers, new(pendingSpecs), time, imageLog);
-        manager.AddService(Images.ImagesService);
+        manager.AddService(Images.ImagesService).Engines = new(store, new(nodes.Broker, time), time);
         manager.AddService(Images.BlobsService);
         manager.AddService(Images.ReplicasService);
         manager.AddLoops(Images.Loops);

@@ -18,6 +18,9 @@ internal sealed class EngineApiBackend(NodeOptions options) : IDisposable
     /// <summary>The node's identity; null while it is a locked manager.</summary>
     public NodeIdentitySource? Identity { get; set; }
 
+    /// <summary>Null until the agent exists.</summary>
+    public INetworkAttacher? Attacher { get; set; }
+
     /// <summary>Whether the node has that role. A manager that is locked or not running gives errors, and never a worker's view.</summary>
     public bool IsManager => Identity is null or { Current.Role: NodeRole.Manager };
 
@@ -26,6 +29,7 @@ internal sealed class EngineApiBackend(NodeOptions options) : IDisposable
         Manager = Manager,
         NodeId = () => Identity?.Current.NodeId ?? "",
         Engine = isReadOnly ? null : new Uri(options.EngineAddress),
+        Attacher = () => Attacher,
         IsReadOnly = isReadOnly,
     };
 

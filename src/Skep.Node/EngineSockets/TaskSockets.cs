@@ -25,6 +25,8 @@ internal sealed class TaskSockets(NodeOptions options, EngineApiBackend backend,
     public Func<CancellationToken, Task<Stream>> ConnectManager { get; set; } =
         static _ => throw new IOException("no manager is known yet");
 
+    public EngineApiBackend Backend => backend;
+
     public bool IsManager => backend.IsManager;
 
     public IEnumerable<string> PrivilegedPaths =>

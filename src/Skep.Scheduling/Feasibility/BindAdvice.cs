@@ -1,6 +1,8 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs;
 using Skep.Specs.Labels;
+using Skep.Specs.Stacks;
 
 namespace Skep.Scheduling;
 
@@ -10,12 +12,25 @@ public static class BindAdvice
     public static string SetNode(string service, string node) =>
         $"swarmctl service update {service} --label-add {SkepLabels.BindNode.Name}={node}";
 
+    /// <summary>How a pinned service continues with the directories of another node.</summary>
+    public static string MoveTo(ServiceSpec spec, string node) => IsHeldByStack(spec)
+        ? "run swarmctl stack deploy on that node, with --directory PATH=bind for each directory of the project, and with --node if the "
+            + $"stack has one. For absolute paths, then run {SetNode(spec.Annotations.Name, node)}"
+        : SetNode(spec.Annotations.Name, node);
+
     /// <summary>The ways to continue on another node.</summary>
-    public static string Leave(string service) =>
-        $"If you have copied the directory to another node: {SetNode(service, "NODE_ID")}. "
-        + $"To start over, with an empty directory if no node has data: {SetNode(service, SkepLabels.AnyNode)}";
+    public static string Leave(ServiceSpec spec)
+    {
+        string move = $"If you have copied the directory to another node, or its machine has rejoined: {MoveTo(spec, "NODE_ID")}";
+        return IsHeldByStack(spec) ? move
+            : $"{move}. To start over, with an empty directory if no node has data: {SetNode(spec.Annotations.Name, SkepLabels.AnyNode)}";
+    }
 
     public static VolumeWait Missing(Service service, string path, Node node) => new(
         $"the data of directory {UserText.Short(path)} is missing on node {UserText.Short(ObjectNames.Of(node))}",
-        $"Mount its disk or put the files back, and the task continues. {Leave(service.Spec.Annotations.Name)}");
+        $"Mount its disk or put the files back, and the task continues. {Leave(service.Spec)}");
+
+    // Its constraint would contradict another value of the label.
+    private static bool IsHeldByStack(ServiceSpec spec) =>
+        StackLabels.StackOf(spec.Annotations) is not null && StackNodes.ConstraintsOf(spec).Any();
 }

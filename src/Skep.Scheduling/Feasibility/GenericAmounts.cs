@@ -3,8 +3,8 @@ using Docker.Swarmkit.V1;
 namespace Skep.Scheduling;
 
 /// <summary>
-/// The free generic resources of a node: discrete (counted) and named. A task requests a count of either kind and is assigned specific
-/// units (facts: moby/swarmkit api/genericresource).
+/// The free generic resources of a node: discrete (counted) and named. A task requests a count of either kind, or a unit by its name,
+/// and is assigned specific units (facts: moby/swarmkit api/genericresource).
 /// </summary>
 public sealed class GenericAmounts
 {
@@ -41,7 +41,7 @@ public sealed class GenericAmounts
         }
     }
 
-    /// <summary>The requested counts by kind. Named units cannot be requested.</summary>
+    /// <summary>The requested counts by kind. A named unit counts for its kind, and for <c>KIND=NAME</c>.</summary>
     public static IReadOnlyList<KeyValuePair<string, long>> Requested(IEnumerable<GenericResource> reservations)
     {
         Dictionary<string, long>? requested = null;
@@ -52,6 +52,12 @@ public sealed class GenericAmounts
                 requested ??= new(StringComparer.Ordinal);
                 requested[d.Kind] = requested.GetValueOrDefault(d.Kind) + d.Value;
             }
+            else if (r.NamedResourceSpec is { } unit)
+            {
+                requested ??= new(StringComparer.Ordinal);
+                requested[unit.Kind] = requested.GetValueOrDefault(unit.Kind) + 1;
+                requested[$"{unit.Kind}={unit.Value}"] = 1;
+            }
         }
         return requested is null ? [] : [.. requested];
     }
@@ -60,8 +66,18 @@ public sealed class GenericAmounts
     public GenericAmounts Copy() => new(this);
 
     /// <summary>How many units of a kind are free.</summary>
-    public long Free(string kind) =>
-        _named.TryGetValue(kind, out SortedSet<string>? names) ? names.Count : _counted.GetValueOrDefault(kind);
+    public long Free(string kind)
+    {
+        if (_named.TryGetValue(kind, out SortedSet<string>? names))
+        {
+            return names.Count;
+        }
+        if (UnitOf(kind) is var (ofKind, name))
+        {
+            return _named.GetValueOrDefault(ofKind)?.Contains(name) == true ? 1 : 0;
+        }
+        return _counted.GetValueOrDefault(kind);
+    }
 
     /// <summary>Claims units for a task; the caller has checked that they are free.</summary>
     /// <returns>The assigned resources, to be recorded in the task.</returns>
@@ -70,13 +86,14 @@ public sealed class GenericAmounts
         var got = new List<GenericResource>();
         foreach ((string kind, long count) in requested)
         {
-            if (count <= 0)
+            if (count <= 0 || UnitOf(kind) is not null)
             {
                 continue;
             }
             if (_named.TryGetValue(kind, out SortedSet<string>? names))
             {
-                foreach (string value in names.Take((int)Math.Min(count, int.MaxValue)).ToList())
+                IEnumerable<string> namedFirst = names.OrderByDescending(name => requested.Any(r => r.Key == $"{kind}={name}"));
+                foreach (string value in namedFirst.Take((int)Math.Min(count, int.MaxValue)).ToList())
                 {
                     names.Remove(value);
                     got.Add(new() { NamedResourceSpec = new() { Kind = kind, Value = value } });
@@ -96,6 +113,9 @@ public sealed class GenericAmounts
 
     /// <summary>Frees a task's resources.</summary>
     public void Return(IEnumerable<GenericResource> given) => Move(given, +1);
+
+    private static (string Kind, string Name)? UnitOf(string kind) =>
+        kind.IndexOf('=', StringComparison.Ordinal) is > 0 and int at ? (kind[..at], kind[(at + 1)..]) : null;
 
     private void Move(IEnumerable<GenericResource> given, int sign)
     {

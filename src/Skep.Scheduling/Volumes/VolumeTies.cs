@@ -8,7 +8,7 @@ namespace Skep.Scheduling;
 public sealed record VolumeOnNode(string Volume, string NodeId, string NodeName)
 {
     /// <summary>Set if the data is a directory that this service binds. <see cref="Volume"/> is then its path.</summary>
-    public string? BoundBy { get; init; }
+    public ServiceSpec? BoundBy { get; init; }
 }
 
 /// <summary>What the records of a task's volumes require of its node. Pure.</summary>
@@ -60,7 +60,7 @@ public sealed record VolumeTies(IReadOnlyList<VolumeOnNode> Held, IReadOnlyList<
             return this;
         }
         string path = HostBinds.PathsOf(service!.Spec.Task)[0];
-        return this with { Held = [new(path, nodeId, nodeId) { BoundBy = service.Spec.Annotations.Name }, .. Held] };
+        return this with { Held = [new(path, nodeId, nodeId) { BoundBy = service.Spec }, .. Held] };
     }
 
     /// <summary>Whether the task may run on a node.</summary>

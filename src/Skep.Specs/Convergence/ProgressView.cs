@@ -76,7 +76,9 @@ public sealed class ProgressView
         get
         {
             int exited = Slots.Count(static slot => slot.IsDone || slot.State == SlotState.ExitedEarly) - DoneCount;
-            return (HasOlderServing ? $", {Serving} serving" : "") + (exited > 0 ? $", {exited} completed" : "");
+            int impaired = Slots.Count(slot => slot.State is SlotState.Impaired or SlotState.Differs && IsServing(slot.Task));
+            return (HasOlderServing ? $", {Serving} serving" : "") + (exited > 0 ? $", {exited} completed" : "")
+                + (impaired > 0 ? $", {impaired} running with a problem" : "");
         }
     }
 
@@ -124,6 +126,10 @@ public sealed class ProgressView
     // Whoever publishes a port or a route expects a server.
     private bool HasClients => _snapshot.Service.Spec is var spec
         && (spec.Endpoint?.Ports.Count > 0 || SkepLabels.Requested(spec).BoundPorts.Count > 0 || ServiceRoutes.MayHave(spec));
+
+    /// <summary>Whether a task's node tells a container that has finished from one that was stopped with its engine.</summary>
+    public static bool TellsWhyItEnded(SwarmTask task, Node? node) =>
+        task.Spec?.Container is null || node?.Supports(Feature.StopDetection) != false;
 
     internal static bool IsFailure(SwarmTask task) => task.Status?.State is TaskState.Failed or TaskState.Rejected;
 
@@ -174,16 +180,8 @@ public sealed class ProgressView
     private bool HasFinished(SwarmTask task) => task.Status?.State == TaskState.Complete
         && ServiceDefaults.RestartConditionAfter(task) != Condition.Any && !HasClients && !MayHaveBeenStopped(task);
 
-    // Other nodes report the same for a server that has exited with 0 because its engine or its machine was shut down.
-    private bool MayHaveBeenStopped(SwarmTask task)
-    {
-        if (task.Spec?.Container is not { } container || _nodes.GetValueOrDefault(task.NodeId)?.Supports(Feature.StopDetection) != false)
-        {
-            return false;
-        }
-        bool hasHealthCheck = container.Healthcheck?.Test is [not "NONE", ..];
-        return hasHealthCheck || TaskTimes.ReportedAt(task) - TaskTimes.CreatedAt(task) > LongestRunToCompletion;
-    }
+    private bool MayHaveBeenStopped(SwarmTask task) => !TellsWhyItEnded(task, _nodes.GetValueOrDefault(task.NodeId))
+        && TaskTimes.ReportedAt(task) - TaskTimes.CreatedAt(task) > LongestRunToCompletion;
 
     private SlotState ConditionOf(SwarmTask task, List<SwarmTask> slot)
     {

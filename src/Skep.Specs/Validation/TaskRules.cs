@@ -66,15 +66,14 @@ internal static class TaskRules
         }
     }
 
-    // A task requests an amount; the scheduler chooses the named resources.
     private static void CheckGeneric(GenericResource generic, SpecErrors errors)
     {
         if (generic.DiscreteResourceSpec is not { } discrete)
         {
-            errors.Add(
+            errors.AddIf(
+                generic.NamedResourceSpec is not { Kind.Length: > 0, Value.Length: > 0 },
                 "",
-                $"invalid generic resource {Quote(generic.NamedResourceSpec?.Kind ?? "")}: a task must request an amount, "
-                + "not a named resource");
+                $"invalid generic resource {Quote(generic.NamedResourceSpec?.Kind ?? "")}: expected a kind, and an amount or a name");
         }
         else if (discrete.Kind.Length == 0 || discrete.Value < 0)
         {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Specs;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
@@ -60,8 +61,9 @@ internal static class DrainCommand
         string name = ObjectNames.Of(node);
         foreach (TiedTask tied in drain.TiedTasks)
         {
+            string data = string.Join(", ", tied.Volumes.Select(WrittenData.Describe));
             s.Around.Warn(OneLine.Of(
-                $"{tied.Name} is pinned to volume {string.Join(", ", tied.Volumes)} on {name}: it stops without a replacement, and "
+                $"{tied.Name} is pinned to {data} on {name}: it stops without a replacement, and "
                 + $"starts again after 'swarmctl node activate {name}'"));
         }
         Warn(s, s.Flags.GetValue(MoveVolumes) ? [] : drain.Warnings);

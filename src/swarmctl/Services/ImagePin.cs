@@ -93,15 +93,20 @@ internal sealed class ImagePin(Session s, string skipFlag)
 
     private static (string, string) KeyOf(ImageReference image) => (image.Repository, image.Tag ?? "latest");
 
-    // Null if the cluster has neither the image nor a login for its registry. Any other failure ends the command, because a registry's
-    // image of the same name may be someone else's.
+    // Null if the cluster neither has the image nor gets a digest from its registry. Any other failure ends the command, because a
+    // registry's image of the same name may be someone else's.
     private async Task<string?> ResolveInClusterAsync(ServiceSpec spec, CancellationToken ct)
     {
         if (!ImageReference.TryParse(spec.Task.Container.Image, out ImageReference? image) || image.Digest is not null)
         {
             return null;
         }
-        var request = new ResolveImageRequest { Image = spec.Task.Container.Image, Labels = { spec.Annotations.Labels } };
+        var request = new ResolveImageRequest
+        {
+            Image = spec.Task.Container.Image,
+            Labels = { spec.Annotations.Labels },
+            RegistryAuth = spec.Task.Container.PullOptions?.RegistryAuth ?? "",
+        };
         using var timer = new CancellationTokenSource(ImageCalls.Timeout, s.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
         try

@@ -21,6 +21,11 @@ internal static class RunInStackCommand
     // How long the output of a task that has ended may take to arrive, if it has never started.
     private static readonly TimeSpan FailureDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PlacementTimeout = TimeSpan.FromMinutes(2);
+
+    // A call that has lasted this long had reached a manager.
+    private static readonly TimeSpan SuccessfulWatch = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxOutage = TimeSpan.FromMinutes(10);
 
     private static readonly Argument<string[]> Words = CommandFactory.Words("STACK SERVICE [COMMAND [ARG...]]");
     private static readonly Option<string[]> Env = CommonFlags.List("--env", "Environment variables, as NAME=VALUE").Alias("-e");
@@ -111,12 +116,14 @@ internal static class RunInStackCommand
 
     private static async Task FollowAsync(Session s, Service job, CancellationToken ct)
     {
+        await UntilPlacedAsync(s, job, ct);
         SwarmTask task = await TaskWatch.FirstAsync(s, job.Id, ct, TaskState.Starting);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task<SwarmTask?> ended = UntilEndedAsync(s, task.Id, ending.Token);
         try
         {
-            ConnectionEnd? end = task.Status.State == TaskState.Starting ? await RelayAsync(s, task, ended, ending.Token) : null;
+            (ConnectionEnd? end, string cause) =
+                task.Status.State == TaskState.Starting ? await RelayAsync(s, task, ended, ending.Token) : (null, "");
             if (end is not null)
             {
                 CommandStreams.Conclude(s, end);
@@ -124,7 +131,7 @@ internal static class RunInStackCommand
             }
             if (!ended.IsCompleted && task.Status.State == TaskState.Starting)
             {
-                s.Around.Warn("the connection to the task was lost; waiting for its end. Its output: swarmctl service logs -f "
+                s.Around.Warn($"the connection to the task was lost ({cause}); waiting for its end. Its output: swarmctl service logs -f "
                     + job.Spec.Annotations.Name);
             }
             Conclude(s, await ended);
@@ -136,8 +143,23 @@ internal static class RunInStackCommand
         }
     }
 
-    // Null if the connection was lost, or the task has ended without a process to connect to.
-    private static async Task<ConnectionEnd?> RelayAsync(Session s, SwarmTask task, Task<SwarmTask?> ended, CancellationToken ct)
+    private static async Task UntilPlacedAsync(Session s, Service job, CancellationToken ct)
+    {
+        using var timer = new CancellationTokenSource(PlacementTimeout, s.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
+        try
+        {
+            await TaskWatch.FirstAsync(s, job.Id, either.Token, TaskState.Assigned);
+        }
+        catch (Exception e) when (e is OperationCanceledException or RpcException && timer.IsCancellationRequested)
+        {
+            throw new UserException($"the command was not started: no node has taken it within {GoDuration.Format(PlacementTimeout)}");
+        }
+    }
+
+    // There is no end if the connection was lost, or the task has ended without a process to connect to.
+    private static async Task<(ConnectionEnd? End, string Cause)> RelayAsync(
+        Session s, SwarmTask task, Task<SwarmTask?> ended, CancellationToken ct)
     {
         using var abandoning = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var attach = new ExecRequest { Attach = true, Terminal = task.Spec.Container.Tty ? RawTerminal.Size() : null };
@@ -148,26 +170,35 @@ internal static class RunInStackCommand
         }
         try
         {
-            return await relaying;
+            return (await relaying, "it was closed");
         }
-        catch (Exception e) when (e is RpcException or OperationCanceledException && !ct.IsCancellationRequested)
+        catch (Exception e) when (e is RpcException { StatusCode: not StatusCode.PermissionDenied } or OperationCanceledException
+            && !ct.IsCancellationRequested)
         {
-            // The task's state says what has happened.
-            return null;
+            // The task's state says what has become of the command.
+            return (null, OneLine.Of((e as RpcException)?.Status.Detail ?? e.Message));
         }
     }
 
     private static async Task<SwarmTask?> UntilEndedAsync(Session s, string taskId, CancellationToken ct)
     {
+        DateTimeOffset outageStart = s.Now;
         while (true)
         {
+            DateTimeOffset attempt = s.Now;
             try
             {
                 return await TaskWatch.EndAsync(s, taskId, ct);
             }
             catch (RpcException e) when (e.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
             {
-                // Giving up would remove the job, and interrupt its command.
+                // Giving up removes the job if a manager responds just then, which interrupts its command.
+                outageStart = s.Now - attempt > SuccessfulWatch ? s.Now : outageStart;
+                if (s.Now - outageStart > MaxOutage)
+                {
+                    throw new UserException(
+                        $"no manager has responded for {GoDuration.Format(MaxOutage)}; task {taskId} may still be running");
+                }
                 await Task.Delay(RetryInterval, s.Time, ct);
             }
         }

@@ -57,6 +57,83 @@ public sealed class A_stack_deployed_by_docker(SwarmShop shop) : IClassFixture<S
         }
     }
 
+    // These are the requests of Portainer's agent.
+    [Fact]
+    public async Task Shows_a_task_on_a_worker_its_node_and_its_overlay_network()
+    {
+        LanCluster c = await shop.DeployedAsync();
+        LanTask task = (await c.TasksAsync("shop_admin", 2))[1];
+        string network = (await DockerAsync(c[1], "network", "inspect", "shop_default", "--format", "{{.Id}}")).Ok.Trim();
+
+        string output = (await task.RunAsync($$$$$"""
+            docker info --format '{{.Swarm.NodeID}} {{.Swarm.ControlAvailable}}'
+            docker inspect $(hostname) --format '{{range $name, $n := .NetworkSettings.Networks}}{{$name}} {{$n.NetworkID}}{{end}}'
+            docker network inspect {{{{{network}}}}} --format '{{.Name}} {{.Scope}} {{.Driver}}'
+            docker ps --filter network=shop_default --filter id=$(hostname) --format '{{.Networks}}'
+            """)).Ok;
+
+        string nodeId = (await c.Skep.NodeAsync(task.Node.Name)).Id;
+        Assert.Equal($"{nodeId} false\nshop_default {network}\nshop_default swarm overlay\nshop_default\n", output);
+    }
+
+    [Fact]
+    public async Task Lets_a_container_on_a_worker_use_an_attachable_network_for_as_long_as_it_exists()
+    {
+        LanCluster c = await shop.DeployedAsync();
+        const string Server = "echo hello >/index.html; exec httpd -f -h /";
+        _ = (await DockerAsync(c[1], "network", "create", "--driver", "overlay", "--attachable", "open")).Ok;
+        await c.Skep.OkAsync(
+            "service", "create", "--name", "inside", "--image", "busybox", "--network", "open", "--constraint", "node.role==manager",
+            "--stop-signal", "SIGKILL", "--command", "sh", "--args", $"-c,{Server}");
+        await c.Skep.RunsAsync("inside", 1);
+
+        _ = (await DockerAsync(c[3], "run", "--detach", "--name", "outside", "--network", "open", "busybox", "sh", "-c", Server)).Ok;
+
+        await c.UntilPrintsAsync("hello", "exec", "inside.1", "timeout", "5", "wget", "-qO-", "outside");
+        Assert.Equal("hello\n", (await DockerAsync(c[2], "run", "--rm", "--network", "open", "busybox", "wget", "-qO-", "inside")).Ok);
+        _ = (await DockerAsync(c[3], "restart", "--timeout", "0", "outside")).Ok;
+        await c.UntilPrintsAsync("hello", "exec", "inside.1", "timeout", "5", "wget", "-qO-", "outside");
+        Said refused = await DockerAsync(c[2], "run", "--rm", "--network", "shop_default", "busybox", "true");
+        Assert.Contains("not manually attachable", refused.Errors, StringComparison.Ordinal);
+
+        _ = (await DockerAsync(c[3], "rm", "--force", "outside")).Ok;
+        await c.RemoveAsync("inside");
+        await c.UntilAsync("the network is removed", async () => (await DockerAsync(c[1], "network", "rm", "open")).Exit == 0);
+        await c.UntilAsync("no attachment is left", async () =>
+            !(await c.Skep.OkAsync("task", "ls", "--all", "--format", "json")).Contains("\"attachment\""));
+    }
+
+    [Fact]
+    public async Task Gives_Prometheus_a_target_for_a_task_that_only_publishes_a_port()
+    {
+        LanCluster c = await shop.DeployedAsync();
+        await c.Skep.OkAsync(
+            "service", "create", "--name", "exporter", "--image", "busybox", "--publish", "8098:80", "--stop-signal", "SIGKILL",
+            "--constraint", $"node.hostname=={c[2].Name}", "--command", "sh", "--args", "-c,echo up 1 >/metrics; exec httpd -f -h /");
+        await c.Skep.RunsAsync("exporter", 1);
+        string directory = Directory.CreateDirectory(Path.Combine(c.Skep.Directory, "prometheus")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(directory, "prometheus.yml"), $$"""
+            scrape_configs:
+              - job_name: tasks
+                scrape_interval: 1s
+                dockerswarm_sd_configs: [{ host: "unix://{{SocketOf(c[1].Machine)}}", role: tasks }]
+                relabel_configs: [{ source_labels: [__meta_dockerswarm_service_name], regex: exporter, action: keep }]
+            """);
+
+        string targets = await c[1].Machine.RunAsync($$"""
+            cd {{directory}}
+            {{CondaPrograms.Prometheus}} --web.listen-address 127.0.0.1:9090 >log 2>&1 &
+            trap "kill $!" EXIT
+            for attempt in $(seq 250); do
+              curl --silent --noproxy '*' '127.0.0.1:9090/api/v1/targets?state=active' | grep '"health":"up"' && break
+              sleep 0.2
+            done
+            """);
+
+        Assert.Contains($"http://{c[2].Address}:8098/metrics", targets, StringComparison.Ordinal);
+        await c.RemoveAsync("exporter");
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

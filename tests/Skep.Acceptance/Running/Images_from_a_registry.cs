@@ -77,6 +77,20 @@ public sealed class Images_from_a_registry : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_engine_resolves_a_tag_that_the_client_cannot()
+    {
+        string digest = await PushAsync("1", "one");
+        string[] command =
+            ["service", "create", "--name", "app", "--image", App + ":1", "--with-registry-auth", "--no-resolve-image=false"];
+        using var elsewhere = NetworkNamespace.Create();
+
+        Said created = await InsideAsync([.. elsewhere.Wrapper, Programs.Swarmctl, .. command]);
+
+        Assert.Equal("", created.Errors);
+        Assert.Equal($"{App}:1@{digest}", (await C.RunsAsync("app", 1))[0].Spec.Container.Image);
+    }
+
+    [Fact]
     public async Task The_login_of_the_cluster_pins_and_pulls_for_a_user_without_one()
     {
         string digest = await PushAsync("1", "one");

@@ -163,6 +163,56 @@ public sealed class A_project_from_Compose(A_project_from_Compose.Fixture fixtur
     }
 
     [Fact]
+    public async Task Waits_while_its_container_of_Compose_has_come_back()
+    {
+        LanCluster c = await fixture.GetAsync();
+        using Project project = new(c, "twin", Counter);
+        project.Write("data/log", "");
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+        await c.Skep.OkAsync("service", "scale", "twin_db=0", "--detach=false");
+        _ = (await project.ComposeAsync(c[1], "up", "--detach")).Ok;
+
+        await c.Skep.OkAsync("service", "scale", "twin_db=1");
+
+        await c.UntilPrintsAsync("\"twin-db-1\" on node node-1, which is not a task, has the same image", "cluster", "status");
+        _ = (await project.ComposeAsync(c[1], "down")).Ok;
+        await UntilStartedAsync(c, project, times: 3);
+        _ = (await project.StackAsync(c[1], "rm", project.Name)).Ok;
+    }
+
+    [Fact]
+    public async Task Repeats_a_migration_that_has_exited_with_0_because_its_engine_was_stopped()
+    {
+        LanCluster c = await fixture.GetAsync();
+        using Project project = new(c, "interrupted", $$"""
+            services:
+              migrate:
+                image: busybox
+                command:
+                  - sh
+                  - -c
+                  - "trap 'exit 0' TERM; echo start >> /data/log; until [ -e /data/go ]; do sleep 0.1; done; echo done >> /data/log"
+                volumes: [./data:/data]
+              app:
+                image: busybox
+                command: [sh, -c, "echo app >> /data/log; {{Wait}}"]
+                volumes: [./data:/data]
+                depends_on: { migrate: { condition: service_completed_successfully } }
+            """);
+        project.Write("data/log", "first\n");
+        Task<Said> deployment = project.StackAsync(c[3], "deploy");
+        await c.UntilAsync("the migration runs", () => Task.FromResult(project.Read("data/log").Contains("start")));
+
+        await c[3].Machine.Engine.StopAsync();
+        project.Write("data/go", "");
+        await c[3].Machine.Engine.StartAgainAsync();
+
+        _ = (await deployment).Ok;
+        Assert.Equal("first\nstart\nstart\ndone\napp\n", project.Read("data/log"));
+        _ = (await project.StackAsync(c[3], "rm", project.Name)).Ok;
+    }
+
+    [Fact]
     public async Task Runs_a_seed_once_waits_for_a_slow_start_and_restarts_what_was_stopped()
     {
         LanCluster c = await fixture.GetAsync();

@@ -37,6 +37,20 @@ public sealed class StatusReportTests
         Assert.Equal(f.Time.GetUtcNow(), status.AppliedAt.ToDateTimeOffset());
     }
 
+    [Theory]
+    [InlineData("", TaskState.Complete)]
+    [InlineData("the engine at /run/docker.sock is not responding: refused", TaskState.Failed)]
+    public async Task An_earlier_agents_exit_with_0_is_a_failure_if_its_engine_was_down(string error, TaskState stored)
+    {
+        await using DispatchFixture f = await DispatchFixture.StartedAsync("n1");
+        await f.Store.UpdateAsync(tx =>
+            tx.Create(new SwarmTask { Id = "t", NodeId = "n1", Status = new() { State = TaskState.Running, Err = error } }));
+
+        await f.ReportAsync("n1", await f.RegisterAsync("n1"), "t", TaskState.Complete);
+
+        Assert.Equal(stored, f.StateOf("t"));
+    }
+
     [Fact]
     public async Task An_observed_state_never_goes_back()
     {

@@ -30,8 +30,6 @@ public sealed class All_views_of_a_service
         ["has replicas that exit with 0 one after another"] = new(State.Complete, "exit-in-turn", TwoWithoutRestart),
         ["has a replica that exits with 0 beside one that runs"] =
             new(State.Failing, "exit-once", TwoWithoutRestart, ProblemSeverity.Warning),
-        ["exits with 0 behind a health check, on a node that cannot tell why"] =
-            new(State.Failing, "exit", CheckedWithoutRestart, ProblemSeverity.Critical),
         ["exits with 0 until its attempts run out"] =
             new(State.Failing, "exit", static s => s.Task.Restart = Policy(Restart.Any, attempts: 1), ProblemSeverity.Critical),
         ["fails and is not restarted"] =
@@ -61,10 +59,6 @@ public sealed class All_views_of_a_service
         Situation situation = Situations[name];
         var c = new RolloutCluster();
         c.Manager.FateOf = FateOf;
-        foreach (string id in (string[])["n1", "n2", "n3"])
-        {
-            c.Manager.Change(id, static node => node.Description.Engine.Labels[SkepMark.EngineLabel] = "0.3.0");
-        }
         c.Stacks.Start(Shop.Of(Shop.Service("it", situation.Image).With(situation.Change ?? (static _ => { }))));
         c.Manager.RunUntil(() => c.Stacks.Service("it") is not null, "the service exists");
         Service requested = c.Stacks.Service("it")!;
@@ -82,6 +76,27 @@ public sealed class All_views_of_a_service
         Assert.Equal(isWell, c.Stacks.Why.Digest.Snapshot().RevisionsOf(requested).All[0].State == RevisionState.Healthy);
     }
 
+    [Theory]
+    [InlineData("0.3.0", 60, State.Complete, true)]
+    [InlineData("0.3.0", 1_000, State.Failing, true)]
+    [InlineData("0.4.0", 1_000, State.Complete, false)]
+    public async Task Doubt_an_exit_on_a_node_that_cannot_tell_it_from_a_stop(string release, int seconds, State state, bool isDoubted)
+    {
+        var c = new RolloutCluster();
+        c.Manager.FateOf = _ => Fate.CompletesAfter(seconds);
+        foreach (string id in (string[])["n1", "n2", "n3"])
+        {
+            c.Manager.Change(id, node => node.Description.Engine.Labels[SkepMark.EngineLabel] = release);
+        }
+        c.Stacks.Start(Shop.Of(Shop.Service("it").With(static spec => spec.Task.Restart = Policy(Restart.OnFailure))));
+
+        c.Run(seconds + 5);
+
+        ServiceExplanation why = (await c.Stacks.Why.WhyService(new() { Service = "shop_it" }, StackCluster.Call)).Service;
+        Assert.Equal(state, Assert.Single(c.Stacks.Get().Services).State);
+        Assert.Equal(isDoubted, why.Reasons.Any(static reason => reason.Summary.Contains("cannot tell", StringComparison.Ordinal)));
+    }
+
     private static Fate FateOf(SwarmTask task) => (task.Spec.Container.Image, task.Slot) switch
     {
         ("exit", _) or ("exit-once" or "exit-in-turn", 1) => Fate.CompletesAfter(1),
@@ -90,9 +105,6 @@ public sealed class All_views_of_a_service
     };
 
     private static void TwoWithoutRestart(ServiceSpec spec) => (spec.Replicated.Replicas, spec.Task.Restart) = (2, Policy(Restart.None));
-
-    private static void CheckedWithoutRestart(ServiceSpec spec) =>
-        (spec.Task.Container.Healthcheck, spec.Task.Restart) = (new() { Test = { "CMD", "true" } }, Policy(Restart.OnFailure));
 
     private static RestartPolicy Policy(Restart condition, ulong attempts = 0) => new() { Condition = condition, MaxAttempts = attempts };
 

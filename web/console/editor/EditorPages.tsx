@@ -7,6 +7,7 @@ import { goTo } from "../frame/route";
 import { Page } from "../parts/Layout";
 import { Pending } from "../parts/State";
 import { changeService } from "../services/change";
+import { pinImage } from "../services/pin";
 import { labelsOf } from "../text/pairs";
 import { useRights } from "../users/permissions";
 import { Editor, serviceDrafts } from "./Editor";
@@ -14,7 +15,10 @@ import { AUTOSCALE_LABEL, blankSpec, differences } from "./spec";
 
 export function NewServicePage() {
   const initial = blankSpec(labelsOf(useRights().neededLabels("OPERATOR")));
-  const create = async (spec: ServiceSpec) => goTo("services", (await call("Control/CreateService", { spec })).service?.id);
+  async function create(edited: ServiceSpec) {
+    const { spec } = await pinImage(call, edited);
+    goTo("services", (await call("Control/CreateService", { spec })).service?.id);
+  }
   return (
     <Page title="New service">
       <Editor initial={initial} onDeploy={create} />
@@ -33,7 +37,9 @@ export function EditServicePage({ id }: { id: string }) {
       </Page>
     );
 
-  async function update(spec: ServiceSpec) {
+  async function update(edited: ServiceSpec) {
+    const keepsImage = edited.task?.container?.image === stored?.task?.container?.image;
+    const spec = keepsImage ? edited : (await pinImage(call, edited)).spec;
     await changeService(id, (present) => {
       const changed = differences(
         present.annotations?.labels?.[AUTOSCALE_LABEL] ? { ...present, replicated: stored?.replicated } : present,

@@ -3,6 +3,7 @@ import type { DeployStackRequest, StackPlan, StackSpec } from "@contracts";
 import { encodeText } from "../api/bytes";
 import type { call } from "../api/client";
 import { fail, Refused } from "../api/errors";
+import { pinImage } from "../services/pin";
 import { bytes, counted } from "../text/format";
 import { type Problem, problemsOfFile, problemsOfPlan, type Source, sorted } from "./problems";
 import { lacksStacks, NEEDS_UPGRADE } from "./support";
@@ -11,6 +12,7 @@ import { lacksStacks, NEEDS_UPGRADE } from "./support";
 export const MAX_BYTES: Record<Source, number> = { text: 1024 * 1024, variables: 256 * 1024 };
 const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
 const FINGERPRINT_BYTES = 1024;
+const CONCURRENT_LOOKUPS = 4;
 
 export interface Draft extends Record<Source, string> {
   name: string;
@@ -44,19 +46,20 @@ export function cautionsOf({ plan: { objects = [] } = {}, problems }: Review): s
 export async function review(send: typeof call, draft: Draft): Promise<Review> {
   checkSize("The compose file", draft.text, MAX_BYTES.text);
   checkSize("The text of the variables", draft.variables, MAX_BYTES.variables);
-  const { stack, problems } = await send("ComposeFiles/Translate", {
+  const { stack: translated, problems } = await send("ComposeFiles/Translate", {
     name: draft.name.trim(),
     text: draft.text,
     variables: draft.variables,
     profiles: draft.profiles.split(/[\s,]+/).filter(Boolean),
   }).catch(explain);
   const ofFile = problemsOfFile(problems);
-  if (!stack) return { draft, problems: sorted(ofFile) };
+  if (!translated) return { draft, problems: sorted(ofFile) };
 
+  const { stack, unpinned } = await pinImages(send, translated);
   const request = requestOf(stack, draft);
   checkSize("With its aliases and variables expanded, the stack", JSON.stringify(request), MAX_REQUEST_BYTES - FINGERPRINT_BYTES);
   const plan = await send("Stacks/Plan", request).catch(explain);
-  return { draft, stack, plan, problems: sorted([...ofFile, ...problemsOfPlan(plan, stack.locations)]) };
+  return { draft, stack, plan, problems: sorted([...ofFile, ...unpinned, ...problemsOfPlan(plan, stack.locations)]) };
 }
 
 /** Deploys exactly what was reviewed. If the cluster has changed since, it deploys nothing and returns a new review. */
@@ -68,6 +71,25 @@ export async function deploy(send: typeof call, { draft, stack = {}, plan }: Rev
     if (!(error instanceof Refused && error.code === "Aborted")) explain(error);
   }
   return { ...(await review(send, draft)), isReplacement: true };
+}
+
+// Managers keep the digest of a tag that is not pinned here, if the service has that tag already.
+async function pinImages(send: typeof call, stack: StackSpec): Promise<{ stack: StackSpec; unpinned: Problem[] }> {
+  const services = [...(stack.services ?? [])];
+  const warnings = new Set<string>();
+  const queue = services.entries();
+  async function pinNext() {
+    for (const [index, service] of queue) {
+      const { spec, warning } = service.spec && !service.keeps_digest ? await pinImage(send, service.spec) : { ...service, warning: "" };
+      services[index] = { ...service, spec };
+      if (warning) warnings.add(warning);
+    }
+  }
+  await Promise.all(Array.from({ length: CONCURRENT_LOOKUPS }, pinNext));
+  return {
+    stack: stack.services ? { ...stack, services } : stack,
+    unpinned: [...warnings].map((message) => ({ isError: false, message, source: "text" })),
+  };
 }
 
 // Managers ignore the locations.

@@ -35,6 +35,17 @@ test("the stack that was planned is deployed, with the plan's fingerprint", asyn
   ]);
 });
 
+test("tags are pinned before the plan, and one that cannot be pinned is a warning", async () => {
+  const serviceWith = (image: string) => ({ spec: { task: { container: { image } } } });
+  const translated = { stack: { services: ["web:1", "local:1", "db@sha256:1"].map(serviceWith) } };
+  const { send } = manager(translated, { reference: "web:1@sha256:2" }, new Refused({ code: "NotFound", message: "denied" }), {});
+
+  const { stack, problems } = await review(send, DRAFT);
+
+  assert.deepEqual(stack?.services, ["web:1@sha256:2", "local:1", "db@sha256:1"].map(serviceWith));
+  assert.match(problems.map(({ message }) => message).join(), /^local:1 is not pinned .*: denied$/);
+});
+
 test("a file with errors is not planned, and its errors come first", async () => {
   const problems = [
     { file: "compose.yaml", line: 1, message: "ignored" },

@@ -1,12 +1,16 @@
+using System.Net;
 using Skep.V1;
 
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>The standard streams of a container's own process.</summary>
 /// <param name="path">Of the container, in the engine's API.</param>
-internal sealed class ContainerAttachment(HijackedStream stream, string path, bool hasTerminal, ContainerWatch watch, EngineClient engine)
-    : IExecProcess
+internal sealed class ContainerAttachment(
+    HijackedStream stream, string path, bool hasTerminal, ContainerWatch watch, EngineServices services) : IExecProcess
 {
+    private const int KillAttempts = 12;
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private volatile bool _hasPartialInput;
@@ -70,23 +74,38 @@ internal sealed class ContainerAttachment(HijackedStream stream, string path, bo
     /// </summary>
     public async ValueTask DisposeAsync()
     {
-        if (hasTerminal || _hasPartialInput)
+        // Closing the stream ends the input, so it stays open while the engine does not respond.
+        for (int attempt = 0; (hasTerminal || _hasPartialInput) && attempt < KillAttempts; attempt++)
         {
-            await SignalAsync("SIGKILL", CancellationToken.None);
+            if (await PostIfRunningAsync("kill?signal=SIGKILL", CancellationToken.None))
+            {
+                break;
+            }
+
+            await Task.Delay(RetryInterval, services.Options.Time);
         }
 
         await stream.DisposeAsync();
     }
 
-    private async Task PostIfRunningAsync(string action, CancellationToken ct)
+    // Returns false if the request may not have reached the container.
+    private async Task<bool> PostIfRunningAsync(string action, CancellationToken ct)
     {
         try
         {
-            await engine.PostAsync($"{path}/{action}", RequestTimeout, ct);
+            await services.Engine.PostAsync($"{path}/{action}", RequestTimeout, ct);
+            return true;
+        }
+        catch (EngineException e) when (e.StatusCode is HttpStatusCode.Conflict or HttpStatusCode.NotFound)
+        {
+            // It has not started yet, or has exited.
+            return true;
         }
         catch (Exception e) when (e is EngineException or TaskTemporaryException)
         {
-            // The engine returns an error before the start and after the exit. The output and the exit code must still be read.
+            // The output and the exit code must still be read.
+            DockerLog.RunRequestFailed(services.Logger, action, e.Message);
+            return false;
         }
     }
 }

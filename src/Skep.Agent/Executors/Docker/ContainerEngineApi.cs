@@ -4,8 +4,8 @@ using Skep.Specs;
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
-/// Gives one task's container the node's Engine API in place of the engine's socket: the read-only API if its label asks for that, and the
-/// full one on a manager.
+/// Gives one task's container the node's Engine API in place of the engine's socket: the read-only API if its label asks for that, and
+/// otherwise the full one.
 /// </summary>
 internal sealed class ContainerEngineApi(SwarmTask task, EngineServices services)
 {
@@ -15,7 +15,7 @@ internal sealed class ContainerEngineApi(SwarmTask task, EngineServices services
     /// <summary>Whether the container has this process's sockets. Otherwise they may be those of a daemon that has exited.</summary>
     public bool IsAttached { get; set; }
 
-    /// <summary>Why a task on a manager has only the engine; empty if it has what it should.</summary>
+    /// <summary>Why a task has only the engine; empty if it has what it should.</summary>
     public string Remark { get; private set; } = "";
 
     private IEngineApiSockets? Sockets => services.Options.EngineApi;
@@ -34,7 +34,7 @@ internal sealed class ContainerEngineApi(SwarmTask task, EngineServices services
 
             Bind(mounts, targets.Count > 0 ? targets : [EngineApiMounts.UsualSocket], Sockets!.PathOf(EngineApiAccess.ReadOnly));
         }
-        else if (targets.Count > 0 && Sockets is { IsManager: true })
+        else if (targets.Count > 0 && Sockets is not null)
         {
             if ((await WhyNotVisibleAsync(ct) ?? await WhyNotListeningAsync(EngineApiAccess.Full, ct)) is { } why)
             {
@@ -44,14 +44,6 @@ internal sealed class ContainerEngineApi(SwarmTask task, EngineServices services
             }
 
             Bind(mounts, targets, Sockets.PathOf(EngineApiAccess.Full));
-        }
-        else if (targets.Count > 0 && await WhyNotVisibleAsync(ct) is null)
-        {
-            // The engine may listen elsewhere than at the usual path.
-            foreach (Mount mount in mounts.Where(mount => targets.Contains(mount.Target)))
-            {
-                mount.Source = Path.GetFullPath(services.Options.Socket);
-            }
         }
     }
 

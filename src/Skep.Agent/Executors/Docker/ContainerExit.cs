@@ -11,7 +11,7 @@ internal static class ContainerExit
     private static readonly string[] StopSignals = ["2", "3", "15"];
 
     /// <param name="grace">A container that exits this soon after any signal counts as stopped.</param>
-    /// <param name="wasWatched">Whether this run of the daemon has started the container, or has seen it running.</param>
+    /// <param name="wasWatched">False if the engine may have restarted unnoticed since the container was running.</param>
     /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
     public static async Task<bool> WasStoppedAsync(
         ContainerInspectResponse container, TimeSpan grace, bool wasWatched, EngineServices services, CancellationToken ct)

@@ -42,7 +42,7 @@ internal sealed class ContainerRun(string name, ContainerWatch watch, EngineServ
         try
         {
             HijackedStream stream = await services.Engine.TakeOverAsync($"{path}/attach?stream=1&stdin=1&stdout=1&stderr=1", null, ct);
-            var attachment = new ContainerAttachment(stream, path, hasTerminal, watch, services.Engine) { Size = size };
+            var attachment = new ContainerAttachment(stream, path, hasTerminal, watch, services) { Size = size };
             _attached.SetResult(attachment);
             return attachment;
         }

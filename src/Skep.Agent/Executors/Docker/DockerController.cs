@@ -206,7 +206,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             if (inspection.HasEnded)
             {
                 int code = (int)container.State!.ExitCode;
-                if (code == 0 && WasStoppedWithEngine(container))
+                if (code == 0 && _task.JobIteration is null && MayHaveStoppedWithEngine(container))
                 {
                     throw new TaskRejectedException("the container was stopped by a shutdown of its engine or its machine");
                 }
@@ -365,9 +365,16 @@ internal sealed class DockerController : IController, IReachableController, IExe
         && _services.Options.Time.GetUtcNow() - DateTimeOffset.Parse(container.State!.StartedAt, CultureInfo.InvariantCulture)
             < ComposeDefaults.StartPeriod;
 
-    private async Task<bool> WasStoppedByRequestAsync(ContainerInspectResponse container, CancellationToken ct) =>
-        ComposeDefaults.RestartsIfStopped(_task)
-        && await ContainerExit.WasStoppedAsync(container, GraceOf(_task), _hasRequestedStart || _watch.HasSeenRunning, _services, ct);
+    private async Task<bool> WasStoppedByRequestAsync(ContainerInspectResponse container, CancellationToken ct)
+    {
+        if (_task.JobIteration is not null && _run is null)
+        {
+            // A job must not run twice merely because the engine has forgotten its exit.
+            return await ContainerExit.WasStoppedAsync(container, GraceOf(_task), !MayHaveStoppedWithEngine(container), _services, ct);
+        }
+        return ComposeDefaults.RestartsIfStopped(_task)
+            && await ContainerExit.WasStoppedAsync(container, GraceOf(_task), _hasRequestedStart || _watch.HasSeenRunning, _services, ct);
+    }
 
     // The task whose network it uses may have been replaced since the container was created.
     private async Task<Inspection> RejoinNetworkAsync(Inspection inspection, CancellationToken ct)
@@ -416,12 +423,12 @@ internal sealed class DockerController : IController, IReachableController, IExe
         }
     }
 
-    // A server exits with 0 on the engine's stop signal, and would pass for one that has finished. A job must not run twice on a guess.
-    private bool WasStoppedWithEngine(ContainerInspectResponse container)
+    // A server exits with 0 on the engine's stop signal, and would pass for one that has finished.
+    private bool MayHaveStoppedWithEngine(ContainerInspectResponse container)
     {
         DateTimeOffset boot = _services.Options.Time.GetUtcNow() - TimeSpan.FromMilliseconds(Environment.TickCount64);
         bool hasEndedBeforeBoot =
             DateTimeOffset.TryParse(container.State!.FinishedAt, CultureInfo.InvariantCulture, out DateTimeOffset end) && end < boot;
-        return _task.JobIteration is null && _task.ServiceId.Length > 0 && (_process.HasLostEngine || hasEndedBeforeBoot);
+        return _task.ServiceId.Length > 0 && (_process.HasLostEngine || hasEndedBeforeBoot);
     }
 }

@@ -49,6 +49,9 @@ public sealed class DockerExecutor : IExecutor
     /// <summary>The tasks that may connect to built-in services.</summary>
     public BuiltInClients BuiltInClients => _services.BuiltInClients;
 
+    /// <summary>The containers that are being attached to overlay networks, and are not tasks.</summary>
+    public AttachmentRequests Attachments => _services.Attachments;
+
     /// <summary>Whether the engine has containers of this node, and is frozen or stopped.</summary>
     public bool IsEngineUnresponsive => _services.Health.IsUnresponsive;
 
@@ -81,7 +84,8 @@ public sealed class DockerExecutor : IExecutor
         }
     }
 
-    public bool Handles(SwarmTask task) => task?.Spec?.RuntimeCase == TaskSpec.RuntimeOneofCase.Container;
+    public bool Handles(SwarmTask task) =>
+        task?.Spec?.RuntimeCase is TaskSpec.RuntimeOneofCase.Container or TaskSpec.RuntimeOneofCase.Attachment;
 
     public async Task<NodeDescription> DescribeAsync(CancellationToken ct)
     {
@@ -150,10 +154,24 @@ public sealed class DockerExecutor : IExecutor
         }
     }
 
+    public async Task<string?> FindDigestAsync(string image, string registryAuth, CancellationToken ct)
+    {
+        try
+        {
+            return await _services.Engine.FindDigestAsync(image, registryAuth, ct);
+        }
+        catch (EngineException e)
+        {
+            throw new TaskRejectedException(e.Message, e);
+        }
+    }
+
     public IController CreateController(SwarmTask task, ITaskDependencies dependencies)
     {
         _begun?.TryAdd(task.Id, 0);
-        return new DockerController(task, dependencies, _services);
+        return task.Spec.Attachment is null
+            ? new DockerController(task, dependencies, _services)
+            : new AttachmentController(task, dependencies.Network, _services);
     }
 
     public async ValueTask DisposeAsync()

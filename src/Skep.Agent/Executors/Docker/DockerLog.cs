@@ -46,6 +46,9 @@ internal static partial class DockerLog
     [LoggerMessage(7212, LogLevel.Warning, "the engine's network {Bridge} has no tasks, but cannot be removed: {Reason}")]
     public static partial void NetworkKept(ILogger logger, string bridge, string reason);
 
+    [LoggerMessage(7213, LogLevel.Warning, "the engine has not executed {Request} for a one-off command: {Reason}")]
+    public static partial void RunRequestFailed(ILogger logger, string request, string reason);
+
     [LoggerMessage(8935, LogLevel.Debug, "cannot read {Volume}, so its data is not checked: {Reason}")]
     public static partial void VolumeNotRead(ILogger logger, string volume, string reason);
 }

@@ -151,6 +151,19 @@ internal sealed class EngineClient : IDisposable
         }
     }
 
+    /// <summary>Has the engine ask an image's registry for the digest of its tag. The caller bounds the time.</summary>
+    public Task<string?> FindDigestAsync(string image, string registryAuth, CancellationToken ct) => CallUnboundedAsync(
+        async (_, token) =>
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, await UriAsync($"/distribution/{image}/json", token));
+            request.Headers.TryAddWithoutValidation("X-Registry-Auth", registryAuth);
+            using HttpResponseMessage response = await _http.SendAsync(request, token);
+            await CheckAsync(response, token);
+            return (string?)JsonNode.Parse(await response.Content.ReadAsStringAsync(token))?["Descriptor"]?["digest"];
+        },
+        RequestTimeout,
+        ct);
+
     /// <summary>Sends a HEAD request.</summary>
     /// <returns>The value of one header; null if the engine finds nothing at the path.</returns>
     public Task<string?> HeadAsync(string path, string header, CancellationToken ct) => CallAsync(

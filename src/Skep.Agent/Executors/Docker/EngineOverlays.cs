@@ -4,6 +4,7 @@ using Docker.DotNet.Models;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Networking.Model;
+using Skep.Specs;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -13,10 +14,6 @@ namespace Skep.Agent.Executors.Docker;
 /// </summary>
 internal sealed class EngineOverlays(EngineClient engine, string stateDirectory, ILogger logger)
 {
-    public const string NetworkIdLabel = "io.skep.network.id";
-
-    private const string NetworkNameLabel = "io.skep.network.name";
-
     // Changes of one network never overlap, because its name always selects the same lock.
     private readonly SemaphoreSlim[] _turns = [.. Enumerable.Range(0, 32).Select(static _ => new SemaphoreSlim(1))];
     private readonly Lock _gate = new();
@@ -71,7 +68,7 @@ internal sealed class EngineOverlays(EngineClient engine, string stateDirectory,
         && network.Subnets.Any(subnet => range.Contains(subnet.Range.BaseAddress) || subnet.Range.Contains(range.BaseAddress)));
 
     private bool IsOurs(NetworkResponse network) =>
-        Label(network, NetworkIdLabel) is not null && Label(network, ContainerLabels.StateDirectory) == stateDirectory;
+        Label(network, OverlayLabels.NetworkId) is not null && Label(network, ContainerLabels.StateDirectory) == stateDirectory;
 
     private bool IsHeld(string networkId)
     {
@@ -105,7 +102,7 @@ internal sealed class EngineOverlays(EngineClient engine, string stateDirectory,
     {
         if (await FindAsync(network.Bridge) is { } present)
         {
-            if (IsOurs(present) && Label(present, NetworkIdLabel) == network.Id)
+            if (IsOurs(present) && Label(present, OverlayLabels.NetworkId) == network.Id)
             {
                 return;
             }
@@ -154,7 +151,7 @@ internal sealed class EngineOverlays(EngineClient engine, string stateDirectory,
     // The managers have reused the VXLAN ID of a removed network, or the machine was another node before.
     private async Task RemoveLeftoverAsync(NetworkResponse leftover, OverlayNetwork network)
     {
-        if (Label(leftover, NetworkIdLabel) is null)
+        if (Label(leftover, OverlayLabels.NetworkId) is null)
         {
             throw new TaskRejectedException(
                 $"network {network.Name}: the engine has a network {leftover.Name} that Skep did not create; remove it: docker network rm "
@@ -172,7 +169,7 @@ internal sealed class EngineOverlays(EngineClient engine, string stateDirectory,
         name,
         async () =>
         {
-            if (await FindAsync(name) is { } network && IsOurs(network) && !IsHeld(Label(network, NetworkIdLabel)!)
+            if (await FindAsync(name) is { } network && IsOurs(network) && !IsHeld(Label(network, OverlayLabels.NetworkId)!)
                 && await TryRemoveAsync(network) is { } why)
             {
                 DockerLog.NetworkKept(logger, name, why);
@@ -241,8 +238,8 @@ internal sealed class EngineOverlays(EngineClient engine, string stateDirectory,
         ["Labels"] = new JsonObject
         {
             [ContainerLabels.StateDirectory] = stateDirectory,
-            [NetworkIdLabel] = network.Id,
-            [NetworkNameLabel] = network.Name,
+            [OverlayLabels.NetworkId] = network.Id,
+            [OverlayLabels.NetworkName] = network.Name,
         },
     };
 }

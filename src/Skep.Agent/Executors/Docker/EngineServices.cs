@@ -20,4 +20,6 @@ internal sealed record EngineServices(
     ILogger Logger)
 {
     public DiskInspections Disks { get; } = new(Options.Time);
+
+    public AttachmentRequests Attachments { get; } = new();
 }

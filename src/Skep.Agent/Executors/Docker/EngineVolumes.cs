@@ -79,6 +79,20 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         return found;
     }
 
+    public async Task<string?> FindTwinAsync(SwarmTask task, CancellationToken ct)
+    {
+        HashSet<string> volumes = [.. NamedVolumes.WrittenBy(task).Select(static mount => mount.Volume)];
+        HashSet<string> paths = [.. HostBinds.PathsOf(task.Spec)];
+        IEnumerable<string> twins =
+            from container in await ListAsync(new(), ct)
+            where container.Labels?.ContainsKey(ContainerLabels.StateDirectory) != true
+            where Specs.ImageReference.ShareRepository(container.Image, task.Spec.Container.Image)
+            from mount in container.Mounts ?? []
+            where mount.RW && (volumes.Contains(mount.Name ?? "") || paths.Contains(mount.Source?.TrimEnd('/') ?? ""))
+            select NameOf(container);
+        return twins.FirstOrDefault();
+    }
+
     public void CreatePath(string path) => Directory.CreateDirectory(path, CreatedPathMode);
 
     public async Task WatchAsync(Action onChange, CancellationToken ct)
@@ -213,7 +227,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         Dictionary<string, string> writers = [];
         foreach (ContainerListResponse container in (await ListAsync(which, ct)).Where(c => !IsOwn(c)))
         {
-            string name = string.Concat((container.Names?.FirstOrDefault()?.TrimStart('/') ?? container.ID).Take(MaxNameChars));
+            string name = NameOf(container);
             foreach (MountPoint mount in (container.Mounts ?? []).Where(static m => m.RW))
             {
                 writers[mount.Name is { Length: > 0 } volume ? volume : mount.Source?.TrimEnd('/') ?? ""] = name;
@@ -221,6 +235,9 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         }
         return writers;
     }
+
+    private static string NameOf(ContainerListResponse container) =>
+        string.Concat((container.Names?.FirstOrDefault()?.TrimStart('/') ?? container.ID).Take(MaxNameChars));
 
     private bool IsOwn(ContainerListResponse container) =>
         container.Labels?.TryGetValue(ContainerLabels.StateDirectory, out string? owner) == true

@@ -3,9 +3,6 @@ namespace Skep.Agent.Executors.Docker;
 /// <summary>The sockets at which the node serves Docker's Engine API to its containers.</summary>
 public interface IEngineApiSockets
 {
-    /// <summary>Whether the node is a manager.</summary>
-    bool IsManager { get; }
-
     /// <summary>The node's sockets that give control of the cluster.</summary>
     IEnumerable<string> PrivilegedPaths { get; }
 

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Pins;
 using Skep.Manager.Why;
 using Skep.Scheduling;
 using Skep.Specs;
@@ -13,19 +14,18 @@ using Skep.V1;
 namespace Skep.Manager.Stacks;
 
 /// <summary>Chooses and checks the node of services that must stay together.</summary>
-internal sealed class StackPlacement(ClusterStore store, WhySnapshot cluster, LabelScope scope)
+internal sealed class StackPlacement(ClusterStore store, WhySnapshot cluster, LabelScope scope, Lazy<FoundVolumes> found)
 {
     private const FeasibilityFilters Filters = FeasibilityFilters.NodeOnly;
 
     /// <summary>The ID of a node that can run all these services and has their data; null if there is none.</summary>
-    /// <param name="foundOn">The nodes that have data for a volume without a record.</param>
-    public string? Choose(List<ServiceSpec> specs, Func<string, IEnumerable<string>> foundOn)
+    public string? Choose(List<ServiceSpec> specs)
     {
         List<TaskRequirements> all = specs.ConvertAll(RequirementsOf);
         HashSet<string> preferred =
         [
             .. specs.SelectMany(static spec => spec.Task?.Container?.Mounts ?? []).Where(NamedVolumes.IsLocal)
-                .SelectMany(mount => foundOn(mount.Source)),
+                .SelectMany(mount => NodesWithData(mount.Source)),
         ];
         HashSet<string> running = [.. specs.SelectMany(NodesRunning)];
         return cluster.States.Where(node => all.TrueForAll(task => Feasibility.Fits(task, node, Filters)))
@@ -35,6 +35,44 @@ internal sealed class StackPlacement(ClusterStore store, WhySnapshot cluster, La
             .ThenBy(static node => node.ActiveTasks)
             .ThenBy(static node => node.Node.Id, StringComparer.Ordinal)
             .FirstOrDefault()?.Node.Id;
+    }
+
+    /// <summary>The node for the copied directories; null without any. One gets all, because services may mount any together.</summary>
+    public string? ChooseForCopies(IEnumerable<ProjectDirectory> directories, IEnumerable<ResolvedService> services, SpecErrors errors)
+    {
+        HashSet<string> copies =
+            [.. directories.Where(static d => d.Kind == ProjectDirectory.Types.Kind.Copy).Select(static d => d.Volume)];
+        if (copies.Count == 0)
+        {
+            return null;
+        }
+        List<ServiceSpec> users =
+        [
+            .. services.Select(static service => service.Spec)
+                .Where(spec => spec.Task?.Container?.Mounts.Any(mount => copies.Contains(mount.Source)) == true),
+        ];
+        string names = UserText.List(users.Select(static spec => spec.Annotations?.Name ?? ""));
+        string? nodeId = Choose(users);
+        errors.AddIf(
+            nodeId is null,
+            "directories",
+            $"no node can run all services that get a copied directory ({names}): check their constraints, volumes and host options, "
+            + "or copy each with swarmctl volume import --node");
+        return nodeId;
+    }
+
+    /// <summary>States the node of a whole stack, if it has one, and checks that the volumes that it adopts are there.</summary>
+    public void AddNodeTo(StackPlan plan, string? nodeId, SpecErrors errors)
+    {
+        if (nodeId is null)
+        {
+            return;
+        }
+        (plan.NodeId, plan.NodeName) = (nodeId, NameOf(nodeId));
+        foreach (PlannedVolume volume in plan.Volumes.Where(v => v.Adopted && scope.AllowsAll && !v.Nodes.Contains(plan.NodeName)))
+        {
+            errors.Add("node_id", $"volume {volume.Name} has its data on {volume.Nodes[0]}, not on {plan.NodeName}: choose that node");
+        }
     }
 
     /// <summary>Adds an error if a service's constraint would stop it, because its data is on another node or its node is gone.</summary>
@@ -90,7 +128,7 @@ internal sealed class StackPlacement(ClusterStore store, WhySnapshot cluster, La
     }
 
     /// <summary>A node's name; its ID if it is unknown, or the caller may not see nodes.</summary>
-    public string NameOf(string nodeId) =>
+    private string NameOf(string nodeId) =>
         scope.AllowsAll && store.Read(view => view.Get<Node>(nodeId)) is { } node ? NodeNames.Of(node) : UserText.Short(nodeId);
 
     private static bool FitsTogether(List<TaskRequirements> tasks, NodeState copy)
@@ -116,6 +154,13 @@ internal sealed class StackPlacement(ClusterStore store, WhySnapshot cluster, La
         string? path = HostBinds.PathsOf(stored.Task).Intersect(HostBinds.PathsOf(service.Spec.Task)).FirstOrDefault();
         string? ranOn = NodesRunning(stored).Find(id => id.Length > 0 && id != nodeId);
         return path is null || ranOn is null ? null : (path, ranOn);
+    }
+
+    // For a volume without a record.
+    private IEnumerable<string> NodesWithData(string volume)
+    {
+        FoundVolumes reported = found.Value;
+        return store.Read(view => reported.CandidatesFor(view, volume, isExternal: false)).Select(static copy => copy.Node.Id);
     }
 
     private List<string> NodesRunning(ServiceSpec spec) => store.Read(view =>

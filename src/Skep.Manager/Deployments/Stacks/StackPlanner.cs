@@ -61,10 +61,10 @@ internal sealed class StackPlanner
         (IStoreLists all, StoredDeployment? previous) = store.Read(view => (store.CaptureLists(), StoredDeployments.Find(view, name)));
         _objects = new(name, StoredDeployments.Objects(all));
         _run = new(store, fleet, cluster.Now, _scope, ct) { SpecAfter = SpecAfter };
-        (_placement, _aliases) = (new(store, cluster, _scope), new(_objects, _scope));
+        (_placement, _aliases) = (new(store, cluster, _scope, _run.Found), new(_objects, _scope));
 
         // Admission repeats the pin, and reports its errors.
-        _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())), ChooseNode);
+        _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())), _placement.Choose);
         _inherited = new(_stack, _scope, new(() => _run.Found.Value.OfCompose(all.List<Node>())));
         var deployment = new StoredDeployment
         {
@@ -94,59 +94,19 @@ internal sealed class StackPlanner
     private ServiceSpec? SpecAfter(Service service) => _stack.Services.FirstOrDefault(s => s.Stored?.Id == service.Id)?.Spec
         ?? (_request.Prune && _stack.UndeclaredServices.Any(s => s.Id == service.Id) ? null : service.Spec);
 
-    private string? ChooseNode(List<ServiceSpec> specs) => _placement.Choose(specs, volume =>
-    {
-        FoundVolumes found = _run.Found.Value;
-        return _store.Read(view => found.CandidatesFor(view, volume, isExternal: false)).Select(static copy => copy.Node.Id);
-    });
-
     private void PlanNodes()
     {
-        StackPlan plan = _result.Plan;
         var errors = new SpecErrors();
-        if (_stack.NodeId is { } nodeId)
-        {
-            (plan.NodeId, plan.NodeName) = (nodeId, _placement.NameOf(nodeId));
-            foreach (PlannedVolume volume in plan.Volumes.Where(v => v.Adopted && _scope.AllowsAll && !v.Nodes.Contains(plan.NodeName)))
-            {
-                errors.Add("node_id", $"volume {volume.Name} has its data on {volume.Nodes[0]}, not on {plan.NodeName}: choose that node");
-            }
-        }
+        _placement.AddNodeTo(_result.Plan, _stack.NodeId, errors);
+        string? nodeOfCopies = _placement.ChooseForCopies(_request.Stack.Directories, _stack.Services, errors);
         _result.Directories = _store.Read(view =>
         {
             var directories = new DirectoryPlan(view, _request.Stack, _scope);
             directories.Check(errors);
+            _result.Plan.Directories.Add(directories.Describe(nodeOfCopies));
             return directories.Record();
         });
-        string? target = ChooseNodeForCopies(errors);
-        plan.Directories.Add(_request.Stack.Directories
-            .Select(d => d.Kind == ProjectDirectory.Types.Kind.Copy ? new ProjectDirectory(d) { NodeId = target ?? "" } : d)
-            .Select(d => _store.Read(view => ProjectDirectories.WithNodeName(view, d))));
-        plan.Errors.Add(errors.All);
-    }
-
-    // One node gets all copies, because services may mount any of them together.
-    private string? ChooseNodeForCopies(SpecErrors errors)
-    {
-        HashSet<string> copies =
-            [.. _request.Stack.Directories.Where(static d => d.Kind == ProjectDirectory.Types.Kind.Copy).Select(static d => d.Volume)];
-        if (copies.Count == 0)
-        {
-            return null;
-        }
-        List<ServiceSpec> users =
-        [
-            .. _stack.Services.Select(static service => service.Spec)
-                .Where(spec => spec.Task?.Container?.Mounts.Any(mount => copies.Contains(mount.Source)) == true),
-        ];
-        string names = UserText.List(users.Select(static spec => spec.Annotations?.Name ?? ""));
-        string? nodeId = ChooseNode(users);
-        errors.AddIf(
-            nodeId is null,
-            "directories",
-            $"no node can run all services that get a copied directory ({names}): check their constraints, volumes and host options, "
-            + "or copy each with swarmctl volume import --node");
-        return nodeId;
+        _result.Plan.Errors.Add(errors.All);
     }
 
     private void CheckRequest()

@@ -24,6 +24,10 @@ internal static class RestoredVolumes
             {
                 resource.Payload.Value = StoredVolumes.Suspended(schedule, "the cluster was restored").ToByteString();
             }
+            else if (ServiceData.Stored.Read(resource) is (_, StoredServiceData found))
+            {
+                resource.Payload.Value = new StoredServiceData(found) { IsRestored = true }.ToByteString();
+            }
             else if (StoredVolumes.Kind.Read(resource) is (_, StoredVolume volume))
             {
                 // The volume may have moved since the backup.

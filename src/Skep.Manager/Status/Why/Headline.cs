@@ -51,11 +51,12 @@ internal static class Headline
                 .Where(t => ServiceFailures.IsFailure(t) || (t.Observed() == TaskState.Complete && !service.Spec.IsJob()))
                 .Where(t => service.IsCurrent(t) && !check.IsDirty(t, cluster.NodeOf(t))),
         ];
-        if (ended.MaxBy(static t => t.ReportedAt()) is not { } last)
+        SwarmTask? finalExit = digest.Cause is { } cause && cause.Observed() == TaskState.Complete ? cause : null;
+        if ((finalExit ?? ended.MaxBy(static t => t.ReportedAt())) is not { } last)
         {
             return null;
         }
-        int recent = ended.Count(t => last.ReportedAt() - t.ReportedAt() < ServiceFailures.QuietPeriod);
+        int recent = ended.Count(t => ServiceFailures.IsFailure(t) && last.ReportedAt() - t.ReportedAt() < ServiceFailures.QuietPeriod);
         return FailureText.Of(last, Math.Max((ulong)recent, cluster.FailuresOf(service)?.Series?.Crashes ?? 0));
     }
 }

@@ -87,7 +87,7 @@ internal sealed class NodeLossTrial(ClusterStore store, WhySnapshot cluster)
         null => (Outcome.Stops, "it belongs to no service"),
         var service when service.Spec.IsGlobal() => (Outcome.Stops, "its service is global"),
         var service when LocalVolumes.DataOf(service, task) is { Count: > 0 } volumes =>
-            (Outcome.Pinned, $"pinned to volume {string.Join(", ", volumes)}"),
+            (Outcome.Pinned, $"pinned to {string.Join(", ", volumes.Select(WrittenData.Describe))}"),
         _ when ServiceDefaults.RestartConditionOf(task.Spec) == RestartPolicy.Types.RestartCondition.None =>
             (Outcome.Stops, "its restart policy allows no replacement"),
         _ => Place(task, lost) is { } node ? (Outcome.Moves, NodeNames.Of(node.Node)) : (Outcome.NoNode, null),

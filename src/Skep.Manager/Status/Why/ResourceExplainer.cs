@@ -104,9 +104,7 @@ internal static class ResourceExplainer
         return demand;
     }
 
-    private static long TotalGeneric(Node node, string kind) =>
-        (node.Description?.Resources?.Generic ?? []).Sum(g =>
-            g.DiscreteResourceSpec?.Kind == kind ? g.DiscreteResourceSpec.Value : g.NamedResourceSpec?.Kind == kind ? 1 : 0);
+    private static long TotalGeneric(Node node, string kind) => new GenericAmounts(node.Description?.Resources?.Generic ?? []).Free(kind);
 
     private sealed record Demand(
         long Amount, string Of, string Flag, Func<long, string> Text, Func<NodeState, long> Free, Func<NodeState, long> Total);

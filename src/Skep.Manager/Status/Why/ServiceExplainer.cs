@@ -55,6 +55,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             Summary = warning.Message,
             Mend = $"Upgrade all managers, then run swarmctl service update {service.Spec.Annotations.Name}",
         }));
+        explanation.Reasons.Add(UncertainExits(service).Take(1));
         explanation.Reasons.Add(UnservedUses(service));
         explanation.Reasons.Add(cluster.DataNotesOf(service));
         return explanation;
@@ -85,6 +86,18 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
 
     /// <inheritdoc cref="Headline.Of"/>
     public string HeadlineOf(ServiceDigest service, Reason? reason) => Headline.Of(service, reason, cluster);
+
+    private IEnumerable<Reason> UncertainExits(Service service) =>
+        from slot in cluster.HealthOf(service).View.Slots
+        where !service.Spec.IsJob() && slot.Task.Observed() == TaskState.Complete && slot.State != SlotState.Restarting
+        let node = cluster.NodeOf(slot.Task)
+        where !ProgressView.TellsWhyItEnded(slot.Task, node)
+        select new Reason
+        {
+            Summary = $"node {NodeNames.Of(node!)} cannot tell whether a task has finished, or was stopped with its engine or machine",
+            Mend = $"For a server: swarmctl service update {service.Spec.Annotations.Name} --restart-condition any. Otherwise, run it on "
+                + "a node with Skep 0.4 or later",
+        };
 
     private IEnumerable<Reason> UnservedUses(Service service) => SkepLabels.Of(service) is { Used.Count: > 0 } labels
         ? UsesRules.Unserved(labels, cluster.Nodes).Select(static u => new Reason { Summary = u.Problem, Mend = $"Run {u.Fix}" })

@@ -182,12 +182,16 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     {
         Kind = Kind.NoAgentReport,
         Summary = $"its last known state is {WireNames.Of(task.Observed())}, and {ObjectNames.Of(node)} reports: {task.Status.Err}",
-
-        Mend = HasOwnAdvice(task.Status.Err) ? ""
-            : $"Fix that on {ObjectNames.Of(node)}, or move its tasks: swarmctl node drain {ObjectNames.Of(node)}",
+        Mend = HasOwnAdvice(task.Status.Err) ? "" : AdviceForNode(task, ObjectNames.Of(node)),
         NodeId = task.NodeId,
         EngineMessage = task.Status.Err,
     };
+
+    private static string AdviceForNode(SwarmTask task, string node)
+    {
+        bool mayHaveToStay = task.Spec?.Placement?.Constraints.Count > 0 || LocalVolumes.MountsAny(task.Spec);
+        return mayHaveToStay ? $"Fix that on {node}" : $"Fix that on {node}, or move its tasks: swarmctl node drain {node}";
+    }
 
     // A drain would not help against a conflict with Skep's own port, because other nodes reserve the same one.
     private static bool HasOwnAdvice(string error) =>
@@ -312,6 +316,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
                 Summary = $"{name} has been starting it for {age}; it runs once its health check passes",
             },
             TaskState.Starting => new() { Kind = Kind.Preparing, Summary = $"{name} has been starting it for {age}" },
+            TaskState.Running => new() { Kind = Kind.Preparing, Summary = $"it has been running on {name} for {age}" },
             TaskState.Ready when err.Length > 0 => new() { Kind = Kind.WaitsForOld, Summary = $"{name} is {err}" },
             TaskState.Ready => new() { Kind = Kind.Preparing, Summary = $"it has been ready on {name} for {age}" },
             _ => new()

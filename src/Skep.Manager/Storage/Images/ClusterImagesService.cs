@@ -17,6 +17,9 @@ public sealed class ClusterImagesService : ClusterImages.ClusterImagesBase
 
     internal ClusterImagesService(ImageParts parts) => (_parts, _pusher) = (parts, new(parts));
 
+    /// <summary>Null if there are no nodes to ask.</summary>
+    internal EnginePin? Engines { private get; set; }
+
     public override async Task<StartPushResponse> StartPush(PushImageRequest request, ServerCallContext context) =>
         new() { MissingDigests = { await _pusher.StartAsync(request) } };
 
@@ -83,12 +86,18 @@ public sealed class ClusterImagesService : ClusterImages.ClusterImagesBase
         return new();
     }
 
-    public override async Task<ResolveImageResponse> Resolve(ResolveImageRequest request, ServerCallContext context) => new()
+    public override async Task<ResolveImageResponse> Resolve(ResolveImageRequest request, ServerCallContext context)
     {
-        Reference = _parts.Store.Read(view => ImagePins.Resolve(view, request.Image, request.Labels))?.ToString()
-            ?? await new RegistryPin(_parts.Store, _parts.Time).PinAsync(request.Image, context.CancellationToken)
-            ?? throw Refusal.NotFound($"the cluster has no image {UserText.Short(request.Image)} for a service with these labels"),
-    };
+        if (_parts.Store.Read(view => ImagePins.Resolve(view, request.Image, request.Labels)) is { } own)
+        {
+            return new() { Reference = own.ToString() };
+        }
+        CancellationToken ct = context.CancellationToken;
+        (string? pinned, string? failure) = Engines is null ? default : await Engines.PinAsync(request.Image, request.RegistryAuth, ct);
+        pinned ??= await new RegistryPin(_parts.Store, _parts.Time).PinAsync(request.Image, ct);
+        failure ??= $"the cluster has no image {UserText.Short(request.Image)} for a service with these labels";
+        return new() { Reference = pinned ?? throw Refusal.NotFound(failure) };
+    }
 
     private static ImageRow RowOf(
         ImageCensus census, StoredImageName name, StoredImageTag entry, ILookup<(string, string?), Service> users, LabelScope scope)

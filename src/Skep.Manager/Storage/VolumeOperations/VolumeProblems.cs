@@ -57,7 +57,11 @@ internal static class VolumeProblems
         let detail = Of(record.Value)
         where detail is not null
         select new Problem(ProblemKinds.VolumeOperation, record.Value.Name, ProblemSeverity.Warning, null, () => Text(
-            record.Value.Name, "No task starts on the volume", "See swarmctl volume operations", detail));
+            record.Value.Name, "No task starts on the volume", AdviceFor(record.Value), detail));
+
+    private static string AdviceFor(StoredVolume held) => held.Hold?.OperationId.Length > 0
+        ? "See swarmctl volume operations"
+        : $"Choose the copy to use: swarmctl volume release {held.Name} --to NODE";
 
     private static IEnumerable<Problem> OfFailedOperations(IStoreView view, List<BackupSchedule> schedules, DateTimeOffset now)
     {

@@ -10,29 +10,40 @@ namespace Skep.Manager.Volumes;
 /// <summary>The node of another service that is pinned to some of the same directories.</summary>
 internal sealed record BindSharer(Node Node, List<string> Paths);
 
+/// <summary>
+/// A node, or why the task waits. With neither, the engine rejects the task for its missing directory, and the next one tries another node.
+/// </summary>
+/// <param name="Rivals">The nodes among which a person must choose.</param>
+internal sealed record BindDecision(string? NodeId, string WaitReason = "", List<Node>? Rivals = null);
+
 /// <summary>Chooses the node for a service's directories at its first start. Pure.</summary>
 /// <param name="here">The node to which its task is assigned.</param>
 /// <param name="local">What that node has.</param>
-internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> local, BindSharer? sharer)
+/// <param name="rivals">Of the previous decision.</param>
+internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> local, BindSharer? sharer, List<Node> rivals)
 {
     /// <summary>The paths whose node no other service has settled.</summary>
     public List<string> OwnPaths => [.. Own.Select(static source => source.Path)];
 
-    public bool NeedsSearch => Own.Any() && (sharer is not null || !Own.All(static source => source.HasData));
+    public bool NeedsSearch => Own.Any() && (sharer is not null || rivals.Count > 0 || !Own.All(static source => source.HasData));
 
     private IEnumerable<BindSource> Own => local.Where(source => sharer?.Paths.Contains(source.Path) != true);
 
-    /// <returns>
-    /// The node's ID, or why the task waits. With neither, the engine rejects the task for its missing directory, and the
-    /// next one tries another node.
-    /// </returns>
-    public (string? NodeId, string WaitReason) Make(BindSearch search)
+    public BindDecision Make(BindSearch search)
     {
         List<BindHolder> holders = [.. new[] { new BindHolder(here, [.. Own]) }.Concat(search.Found).Where(static h => h.HasData)];
+
+        // A rival drops out only when its node shows that it has no data.
+        List<Node> remaining = rivals.FindAll(rival => holders.Exists(holder => holder.Node.Id == rival.Id)
+            || (rival.Id != here.Id && !search.Found.Exists(found => found.Node.Id == rival.Id)));
+        if (remaining.Count > 1)
+        {
+            return AskToChoose(remaining);
+        }
         if (sharer is not null)
         {
             bool hasAll = holders.Count == 0 || holders.Exists(holder => holder.Node.Id == sharer.Node.Id);
-            return hasAll ? (sharer.Node.Id, "") : AskToChoose([sharer.Node, .. holders.Select(static holder => holder.Node)]);
+            return hasAll ? new(sharer.Node.Id) : AskToChoose([sharer.Node, .. holders.Select(static holder => holder.Node)]);
         }
         if (holders.Count == 0)
         {
@@ -53,11 +64,11 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
     private static IEnumerable<string> PathsWithData(BindHolder holder) =>
         holder.Sources.Where(static source => source.HasData).Select(static source => source.Path);
 
-    private (string?, string) Adopt(BindHolder holder)
+    private BindDecision Adopt(BindHolder holder)
     {
         if (holder.Sources.Find(static source => source.ForeignWriter.Length > 0) is not { } busy)
         {
-            return (holder.Node.Id, "");
+            return new(holder.Node.Id);
         }
         return Wait(
             $"container {UserText.Short(busy.ForeignWriter)} on node {NodeNames.Of(holder.Node)}, which is not a task, is writing to "
@@ -66,27 +77,29 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
     }
 
     // Nodes that cannot be asked keep no existing directory from being used, or a large cluster would always wait.
-    private (string?, string) StartEmpty(BindSearch search)
+    private BindDecision StartEmpty(BindSearch search)
     {
         List<BindSource> missing = local.FindAll(static source => source.Kind == Kind.Missing);
         if (!missing.TrueForAll(source => HostBinds.MayCreate(spec, source.Path)))
         {
-            return (null, "");
+            return new(NodeId: null);
         }
         List<Node> unknown = [.. search.Silent, .. missing.Count > 0 ? search.Unchecked : []];
-        return unknown.Count == 0 ? (here.Id, "") : Wait(
+        return unknown.Count == 0 ? new(here.Id) : Wait(
             $"{Paths(local.Where(static source => !source.HasData))} has no data on the nodes that were checked, "
             + $"but may have on {UserText.List(unknown.Select(NodeNames.Of))}. "
             + $"To start empty on {NodeNames.Of(here)}",
             here.Id);
     }
 
-    private (string?, string) AskToChoose(IEnumerable<Node> nodes) => Wait(
-        $"several nodes have data in {Paths(local)}: {UserText.List(nodes.Select(static n => $"{NodeNames.Of(n)} ({n.Id})"))}. Choose one",
-        "NODE_ID");
+    private BindDecision AskToChoose(IEnumerable<Node> nodes)
+    {
+        string names = UserText.List(nodes.Select(static node => $"{NodeNames.Of(node)} ({node.Id})"));
+        return Wait($"several nodes have data in {Paths(local)}: {names}. Choose one", "NODE_ID") with { Rivals = [.. nodes] };
+    }
 
-    private (string?, string) Wait(string reason, string nodeId) =>
-        (null, $"waiting, because {reason}: {BindAdvice.SetNode(spec.Annotations.Name, nodeId)}");
+    private BindDecision Wait(string reason, string nodeId) =>
+        new(null, $"waiting, because {reason}: {BindAdvice.SetNode(spec.Annotations.Name, nodeId)}");
 
     private static string Paths(IEnumerable<BindSource> sources) =>
         UserText.List(sources.Select(static source => UserText.Short(source.Path)));

@@ -47,24 +47,34 @@ internal sealed class BindReview
     public (List<Node> Nodes, List<string> Paths) PlanSearch(IStoreView view)
     {
         List<string> paths = PathsToSearch(view);
-        return (paths.Count == 0 ? [] : [.. view.List<Node>().Where(n => n.Id != _node.Id && CanRunOn(n))], paths);
+
+        // Its constraints may have changed with its node since the backup.
+        Func<Node, bool> mayHaveData = IsFirstAfterRestore(view) ? static node => NodeTraits.HasEngine(node.Description) : CanRunOn;
+        return (paths.Count == 0 ? [] : [.. view.List<Node>().Where(n => n.Id != _node.Id && mayHaveData(n))], paths);
     }
 
     /// <summary>Records the result, and adds to the instructions what the node has to do.</summary>
-    public void Write(WriteTransaction tx, BindSearch search, VolumeInstructions instructions)
+    /// <returns>Whether the task waits for a person.</returns>
+    public bool Write(WriteTransaction tx, BindSearch search, VolumeInstructions instructions)
     {
         if (PinnedNodeId is null && !ServiceData.MayPin(tx, _service, SkepLabels.BindNode))
         {
             NoteUnpinned(tx);
-            return;
+            return false;
         }
         string? nodeId = PinnedNodeId;
         if (nodeId is null)
         {
-            (nodeId, instructions.WaitReason) = IsRunning ? (_node.Id, "") : ChoiceIn(tx).Make(search);
+            BindDecision decision = IsRunning ? new(_node.Id) : ChoiceIn(tx).Make(search);
+            (nodeId, instructions.WaitReason) = (decision.NodeId, decision.WaitReason);
+            ServiceData.Change(tx, _service, found =>
+            {
+                found.RivalNodeIds.Clear();
+                found.RivalNodeIds.Add((decision.Rivals ?? []).Select(static node => node.Id));
+            });
             if (nodeId is null)
             {
-                return;
+                return decision.WaitReason.Length > 0;
             }
             Pin(tx, nodeId);
         }
@@ -82,12 +92,13 @@ internal sealed class BindReview
         if (nodeId != _node.Id)
         {
             instructions.WaitReason = "waiting for its replacement, because its directory is on another node";
-            return;
+            return false;
         }
-        if (WhyNotCreated(AddedPaths(tx), search) is { } reason)
+        string? outdated = IsFirstAfterRestore(tx) ? new RestoredBinds(tx, _service, _node, _local).WhyWait(search) : null;
+        if ((outdated ?? WhyNotCreated(AddedPaths(tx), search)) is { } reason)
         {
             instructions.WaitReason = reason;
-            return;
+            return true;
         }
 
         // A service whose spec names the node from the start has not been through Pin.
@@ -95,12 +106,22 @@ internal sealed class BindReview
         ServiceData.Change(tx, _service, found =>
         {
             found.Directories.Add(known);
+            found.IsRestored &= IsRunning;
+            found.RivalNodeIds.Clear();
             Check(found, instructions);
         });
+        return false;
     }
+
+    private bool IsFirstAfterRestore(IStoreView view) =>
+        PinnedNodeId == _node.Id && !IsRunning && ServiceData.Of(view, _service).IsRestored;
 
     private List<string> PathsToSearch(IStoreView view)
     {
+        if (IsFirstAfterRestore(view))
+        {
+            return _local.ConvertAll(static source => source.Path);
+        }
         if (PinnedNodeId is not null)
         {
             return PinnedNodeId == _node.Id ? AddedPaths(view) : [];
@@ -123,7 +144,8 @@ internal sealed class BindReview
 
     private string? WhyNotCreated(List<string> added, BindSearch search)
     {
-        List<Node> holders = [.. search.Found.Where(static holder => holder.HasData).Select(static holder => holder.Node)];
+        List<Node> holders = [.. search.Found.Where(holder => holder.Sources.Exists(s => s.HasData && added.Contains(s.Path)))
+            .Select(static holder => holder.Node)];
         if (added.Count == 0 || holders.Count + search.Silent.Count == 0)
         {
             return null;
@@ -151,7 +173,8 @@ internal sealed class BindReview
             where shared.Count > 0 && node is not null && CanRunOn(node)
             orderby nodeId != _node.Id
             select new BindSharer(node, shared);
-        return new(_service.Spec, _node, _local, sharers.FirstOrDefault());
+        List<Node> rivals = [.. ServiceData.Of(view, _service).RivalNodeIds.Select(view.Get<Node>).OfType<Node>()];
+        return new(_service.Spec, _node, _local, sharers.FirstOrDefault(), rivals);
     }
 
     private void Pin(WriteTransaction tx, string nodeId)
@@ -163,7 +186,7 @@ internal sealed class BindReview
         {
             found.Directories.Clear();
             found.Directories.Add(known);
-            found.MissingPath = "";
+            (found.MissingPath, found.IsRestored) = ("", false);
         });
         if (nodeId == _node.Id)
         {

@@ -60,18 +60,53 @@ internal sealed partial class VolumeChecker(
             await store.UpdateAsync(tx => ImageVolumeAdoption.WriteSlot(tx, node, report, time.GetUtcNow().ToTimestamp()), ct);
         }
         var ofBinds = new VolumeInstructions();
+        bool needsPerson = false;
         if (store.Read(view => BindReview.Of(view, node, report)) is { } binds)
         {
             (List<Node> others, List<string> paths) = store.Read(binds.PlanSearch);
             BindSearch found = others.Count == 0 ? BindSearch.None : await search(others, paths, ct);
-            await store.UpdateAsync(tx => BindReview.Of(tx, node, report)?.Write(tx, found, ofBinds), ct);
+            await store.UpdateAsync(tx => needsPerson = BindReview.Of(tx, node, report)?.Write(tx, found, ofBinds) == true, ct);
         }
+        if (ofBinds.WaitReason.Length == 0 && store.Read(view => WhyWaitForTwin(view, node, report)) is { } twin)
+        {
+            (ofBinds.WaitReason, needsPerson) = (twin, true);
+        }
+        await NoteWaitAsync(node, report.TaskId, needsPerson ? ofBinds.WaitReason : "", ct);
         await ReviewAsync(node, report.Volumes, ct);
         VolumeInstructions instructions = store.Read(view => Instruct(view, node, report));
         instructions.MergeFrom(ofBinds);
         instructions.IsProvisional = report.ImageVolumes.Count + report.BindSources.Count > 0
             && !store.Read(static view => FinalizedRelease.Has(view, Feature.FoundData));
         return instructions;
+    }
+
+    // Other containers may share a task's data. One with its image is the same server, such as from a compose project that still exists.
+    private static string? WhyWaitForTwin(IStoreView view, Node node, VolumeReport report) =>
+        report.Twin.Length > 0 && view.Get<Service>(view.Get<SwarmTask>(report.TaskId)?.ServiceId ?? "") is { } service
+        && HostBinds.HasOneWriter(service.Spec)
+            ? $"waiting, because container {UserText.Quote(UserText.Short(report.Twin))} on node {NodeNames.Of(node)}, which is not a "
+                + "task, has the same image and is writing to its data. Remove it, for example with docker compose down"
+            : null;
+
+    // The task's status has the reason too, but as a text that nothing may decide on.
+    private async Task NoteWaitAsync(Node node, string taskId, string reason, CancellationToken ct)
+    {
+        if (store.Read(FindChanged) is not null)
+        {
+            await store.UpdateAsync(Write, ct);
+        }
+
+        Service? FindChanged(IStoreView view) =>
+            view.Get<SwarmTask>(taskId) is { } task && task.NodeId == node.Id && view.Get<Service>(task.ServiceId) is { } service
+            && ServiceData.WaitOf(view, task) != reason ? service : null;
+
+        void Write(WriteTransaction tx)
+        {
+            if (FindChanged(tx) is { } service)
+            {
+                ServiceData.Change(tx, service, found => (found.WaitingTaskId, found.WaitReason) = (taskId, reason));
+            }
+        }
     }
 
     // Changes the records that disagree with a node's disk.

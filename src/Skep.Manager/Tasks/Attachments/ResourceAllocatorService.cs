@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Identity.Authorization;
+using Skep.Specs.Validation;
 using Skep.Store;
 
 namespace Skep.Manager.Attachments;
@@ -31,6 +32,16 @@ public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider ti
         {
             throw Refused(StatusCode.PermissionDenied, $"network {target} not manually attachable");
         }
+        if (request.Config.Aliases.Count > AttachmentRules.MaxAliases || !request.Config.Aliases.All(AttachmentRules.IsDnsName))
+        {
+            throw Refused(StatusCode.InvalidArgument, $"config.aliases must be at most {AttachmentRules.MaxAliases} DNS names");
+        }
+        var attachment = new NetworkAttachmentConfig
+        {
+            Target = network.Id,
+            Addresses = { request.Config.Addresses },
+            Aliases = { request.Config.Aliases },
+        };
         var task = new SwarmTask
         {
             Id = Ids.New(),
@@ -38,7 +49,7 @@ public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider ti
             Spec = new()
             {
                 Attachment = new() { ContainerId = request.ContainerId },
-                Networks = { new NetworkAttachmentConfig { Target = network.Id, Addresses = { request.Config.Addresses } } },
+                Networks = { attachment },
             },
             Status = new() { State = TaskState.New, Timestamp = Timestamp.FromDateTimeOffset(time.GetUtcNow()), Message = "created" },
             DesiredState = TaskState.Running,

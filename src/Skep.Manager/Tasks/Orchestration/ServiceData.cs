@@ -17,6 +17,10 @@ internal static class ServiceData
 
     public static StoredServiceData Of(IStoreView view, Service service) => Stored.Find(view, service.Id) ?? new();
 
+    /// <summary>Why the leader has last told a task to wait for a person; empty if it has not.</summary>
+    public static string WaitOf(IStoreView view, SwarmTask task) =>
+        Stored.Find(view, task.ServiceId) is { } found && found.WaitingTaskId == task.Id ? found.WaitReason : "";
+
     /// <summary>
     /// Whether a service is pinned to the data that a node finds. One from an earlier release keeps its failover, unless it
     /// asks with the label. A leader of such a release would ignore the label.

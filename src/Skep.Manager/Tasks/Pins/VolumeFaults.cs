@@ -57,6 +57,10 @@ internal static class VolumeFaults
         return faults.FirstOrDefault(static fault => fault is not null) ?? OfBinds(view, service, ServiceData.Of(view, service));
     }
 
+    /// <summary>What else the leader has told a task to wait for, until a person acts; null if nothing.</summary>
+    public static VolumeWait? OfWait(IStoreView view, SwarmTask task) =>
+        ServiceData.WaitOf(view, task) is { Length: > 0 } reason ? new(reason, Advice: "") : null;
+
     /// <summary>The fault of a copy in one word; empty if it has none.</summary>
     public static string NameOf(StoredVolumeCopy copy, Node? node) => FaultOf(copy, node) switch
     {

@@ -50,20 +50,6 @@ public sealed class The_Engine_API_in_a_container(EngineFixture fixture) : IDisp
     }
 
     [Fact]
-    public async Task Is_only_the_engine_on_a_worker()
-    {
-        DockerEngine engine = await fixture.GetAsync();
-        using var sockets = new Sockets(_directory) { IsManager = false };
-        await using var run = new DockerRun(engine, engineApi: sockets);
-
-        int pid = await StartAsync(run, Sleeper(Binding("/run/docker.sock", Usual)));
-
-        Assert.Contains(
-            File.ReadLines($"/proc/{pid}/mountinfo").Select(static line => line.Split(' ')),
-            mount => mount[4] == Usual && engine.Socket.EndsWith(mount[3], StringComparison.Ordinal));
-    }
-
-    [Fact]
     public async Task A_read_only_task_is_refused_if_the_node_cannot_serve_it()
     {
         DockerEngine engine = await fixture.GetAsync();
@@ -113,8 +99,6 @@ public sealed class The_Engine_API_in_a_container(EngineFixture fixture) : IDisp
     private sealed class Sockets(string directory) : IEngineApiSockets, IDisposable
     {
         private readonly Dictionary<EngineApiAccess, Socket> _listeners = [];
-
-        public bool IsManager { get; init; } = true;
 
         public string? Error { get; init; }
 

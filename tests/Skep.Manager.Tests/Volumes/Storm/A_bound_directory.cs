@@ -27,6 +27,40 @@ public sealed class A_bound_directory : AgentCluster
     });
 
     [Fact]
+    public Task The_choice_is_not_made_by_a_node_that_falls_silent_and_it_opens_an_incident() => RunAsync(() =>
+    {
+        Disks.Data[("n2", StormStack.Directory)] = 3;
+        Disks.Data[("n3", StormStack.Directory)] = Acknowledged[StormStack.FilesPath] = 7;
+        StartDeployment(_file.WithBind);
+        Run(5);
+
+        Agents["n3"].Disconnect();
+
+        Assert.Contains("several nodes have data", Assert.Single(ObserveIncidents(seconds: 40)).Summary, StringComparison.Ordinal);
+        Assert.Empty(Containers);
+    });
+
+    [Fact]
+    public Task A_cluster_that_is_restored_from_before_its_move_does_not_return_to_the_old_copy() => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string home = NodeOfTask("uploads"), target = Nodes.First(node => node != home);
+        Snapshot backup = BackUpCluster();
+        Change("uploads", static spec => spec.Replicated.Replicas = 0);
+        RunUntil(() => !Containers.Any());
+        Disks.Data[(target, StormStack.Directory)] = Acknowledged[StormStack.FilesPath];
+        Change("uploads", spec => (spec.Replicated.Replicas, spec.Annotations.Labels[SkepLabels.BindNode.Name]) = (1, target));
+        RunUntilWritten(StormStack.FilesPath);
+
+        RestoreStore(backup);
+        Run(10);
+
+        Assert.Matches($"has newer files on {target} than on {home}.*skep.bind-node={target}", AdviceFor("uploads"));
+        Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = target);
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
     public Task A_bind_is_not_adopted_while_another_container_writes_to_it() => RunAsync(() =>
     {
         Disks.Data[("n3", StormStack.Directory)] = Acknowledged[StormStack.FilesPath] = 7;

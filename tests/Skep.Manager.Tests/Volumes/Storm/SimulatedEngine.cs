@@ -40,7 +40,15 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
     public void KillAll() => Running.ToList().ForEach(static container => container.Exit(code: 137));
 
     public BindSource InspectPath(string path) => disks.Data.TryGetValue((node, path), out long writes)
-        ? new() { Path = path, Kind = BindSource.Types.Kind.Directory, HasData = writes > 0, Inode = 1, ForeignWriter = ForeignWriter }
+        ? new()
+        {
+            Path = path,
+            Kind = BindSource.Types.Kind.Directory,
+            HasData = writes > 0,
+            Inode = 1,
+            ForeignWriter = ForeignWriter,
+            ModifiedAt = new() { Seconds = writes },
+        }
         : new() { Path = path, Kind = BindSource.Types.Kind.Missing };
 
     public bool Handles(SwarmTask task) => true;

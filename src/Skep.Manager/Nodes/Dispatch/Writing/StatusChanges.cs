@@ -1,5 +1,7 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
+using Skep.Specs;
 using Skep.Store;
 using TaskStatus = Docker.Swarmkit.V1.TaskStatus;
 
@@ -29,6 +31,11 @@ internal static class StatusChanges
         // The copy shares its lists with the original, because a report only changes the status.
         SwarmTask changed = task.SharingCopy();
         changed.Status = status.Clone();
+        if (WasStoppedWithEngine(tx, task, status))
+        {
+            changed.Status.State = TaskState.Failed;
+            changed.Status.Err = "the container has ended while its engine was down, and has probably been stopped with it";
+        }
         changed.Status.AppliedBy = appliedBy;
         changed.Status.AppliedAt = Timestamp.FromDateTimeOffset(now);
         tx.Update(changed);
@@ -113,4 +120,9 @@ internal static class StatusChanges
         && Equals(current.Timestamp, report.Timestamp)
         && Equals(current.Container, report.Container)
         && Equals(current.PortStatus, report.PortStatus);
+
+    // Later agents find that out themselves.
+    private static bool WasStoppedWithEngine(WriteTransaction tx, SwarmTask task, TaskStatus reported) =>
+        reported.State == TaskState.Complete && task.Status is { State: TaskState.Running } last
+        && TaskErrors.IsEngineUnresponsive(last.Err) && tx.Get<Node>(task.NodeId)?.Supports(Feature.StopDetection) == false;
 }

@@ -49,10 +49,14 @@ internal static class TaskHistory
 
     /// <summary>
     /// Whether a task can be removed from the store: it was never sent to an agent, has ended, or its node is gone. A task without a
-    /// service can also be removed once it is orphaned, because its node has been down for too long.
+    /// service can also be removed once it is orphaned, because its node has been down for too long. An ended attachment is no history.
     /// </summary>
     public static bool IsRemovable(SwarmTask task, Node? node)
     {
+        if (task.Spec?.Attachment is not null && task.HasEnded())
+        {
+            return true;
+        }
         if (task.ServiceId.Length == 0)
         {
             return task.Observed() == TaskState.Orphaned || (task.DesiredState == TaskState.Remove && HasStopped(task, node));

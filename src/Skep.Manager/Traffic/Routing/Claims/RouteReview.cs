@@ -1,6 +1,7 @@
 using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs.Labels;
 using Skep.Specs.Routes;
 using Skep.Specs.Validation;
 using Skep.Store;
@@ -21,9 +22,18 @@ internal sealed class RouteReview(IStoreView view)
 
     public static bool Concerns(ServiceSpec spec) => ServiceRoutes.MayHave(spec) || spec.Endpoint?.Ports.Count > 0;
 
-    // Without a router of Skep's, the labels are meant for the user's own Traefik.
-    public IEnumerable<SpecProblem> Review(Service service) =>
-        _routers.Length == 0 ? [] : OfRoutes(service).Concat(OfPorts(service)).Take(MaxWarnings);
+    public IEnumerable<SpecProblem> Review(Service service)
+    {
+        if (_routers.Length > 0)
+        {
+            return OfRoutes(service).Concat(OfPorts(service)).Take(MaxWarnings);
+        }
+
+        // Without a router of Skep's, Traefik's labels are meant for the user's own Traefik.
+        return SkepLabels.Requested(service.Spec)[SkepLabels.Route] is null
+            ? []
+            : [RouteWarnings.NotServed("the cluster has no router: start swarmd on a node with --router-http and --router-https")];
+    }
 
     private static bool ListensOn(Node router, uint port) => router.Description.Engine.Labels[RouterLabel.OfNode].Split(',')
         .Any(address => address[(address.LastIndexOf(':') + 1)..] == port.ToString(CultureInfo.InvariantCulture));

@@ -103,7 +103,7 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
         Traffic = trafficOf(service.Id, route.Name),
         IsHttpOnly = facts.IsHttpOnly,
         Problem = facts.WhyNotServed(service, route, IsVisible) ?? facts.WhyNoRouter ?? TaskProblem(service, route)
-            ?? facts.ProblemOf(facts.CertificateOf(service, route)) ?? "",
+            ?? facts.ProblemOf(facts.CertificateOf(service, route)) ?? (facts.WhyRoutersAreOut is { } outage ? $"routes {outage}" : ""),
     };
 
     private string? TaskProblem(Service service, HttpRoute route)

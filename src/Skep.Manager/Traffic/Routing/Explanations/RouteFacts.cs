@@ -20,7 +20,7 @@ internal sealed record RouterFacts(Node Node, bool IsAllowed, RouterReport? Repo
     /// <summary>What is wrong with it, and the fix; null if nothing is.</summary>
     public string? Problem => !IsAllowed ? $"it is a worker that is not allowed to route: run swarmctl node update {Name} --allow-router"
         : Report is null ? (TaskFacts.IsUnreachable(Node) ? "its node is down: start it, or remove the node"
-            : "it is not connected to the leader and serves its last known routes: check its log")
+            : "it is not connected to the leader; if it runs, it serves its last known routes: check its log")
         : Report.Problems.Count > 0 ? string.Join("; ", Report.Problems)
         : null;
 }
@@ -56,8 +56,20 @@ internal sealed class RouteFacts(
         : Routers is [var first, ..] ? $"no router is allowed: run swarmctl node update {first.Name} --allow-router"
         : "the cluster has no router: start swarmd on a node with --router-http and --router-https";
 
-    /// <summary>Whether there are routers, and the nodes of all of them are down.</summary>
-    public bool AreRoutersDown => Routers.Count > 0 && Routers.All(static router => router.Report is null && LostTasks.IsDown(router.Node));
+    /// <summary>Why none of the allowed routers is known to serve; null if one is connected, or none is allowed.</summary>
+    public string? WhyRoutersAreOut
+    {
+        get
+        {
+            if (WhyNoRouter is not null || Routers.Any(static router => router.Report is not null))
+            {
+                return null;
+            }
+            return Routers.All(static router => LostTasks.IsDown(router.Node))
+                ? "are not served: the nodes of all routers are down"
+                : "may not be served: no router is connected to the leader";
+        }
+    }
 
     public bool HasFailingTasks => Failing.Count > 0;
 

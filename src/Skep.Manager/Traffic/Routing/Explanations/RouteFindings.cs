@@ -22,7 +22,7 @@ internal static class RouteFindings
         HttpRoute[] routes = [.. declared.Routes.Select(static r => r.Route)];
         IEnumerable<string?> problems = Unserved(facts, service, declared, static _ => false).Distinct()
             .Append(routes.Length > 0 && facts.WhyNoRouter is { } why ? $"its routes are not served: {why}" : null)
-            .Append(routes.Length > 0 && facts.AreRoutersDown ? "its routes are not served: the nodes of all routers are down" : null)
+            .Append(routes.Length > 0 && facts.WhyRoutersAreOut is { } outage ? $"its routes {outage}" : null)
             .Concat(facts.WhyNoRouter is null ? PortsOf(declared).Select(port => facts.WhyUnreachable(service, port)) : []);
         IEnumerable<string?> certificates =
             facts.Routers.Count == 0 ? [] : routes.Select(r => facts.ProblemOf(facts.CertificateOf(service, r)));

@@ -11,7 +11,7 @@ using Kind = Skep.V1.ProjectDirectory.Types.Kind;
 namespace Skep.Manager.Stacks;
 
 /// <summary>Tells clients what became of a stack's project directories, and asks nodes about those that are to be bound.</summary>
-internal sealed class ProjectDirectories(ClusterStore store, FindDirectories search)
+internal sealed class NodeDirectories(ClusterStore store, FindDirectories search)
 {
     private const int MaxVolumes = 10_000;
 

@@ -35,6 +35,9 @@ public static class SkepMark
     /// <summary>The version of a node in the store; null if it does not run Skep.</summary>
     public static string? VersionOf(Node node) => node.Description?.Engine?.Labels.GetValueOrDefault(EngineLabel);
 
+    /// <summary>The value of <see cref="BootLabel"/>; null if the node has none.</summary>
+    public static string? BootOf(NodeDescription? description) => description?.Engine?.Labels.GetValueOrDefault(BootLabel);
+
     /// <summary>Whether a node in the store runs Skep.</summary>
     public static bool IsOn(Node node)
     {

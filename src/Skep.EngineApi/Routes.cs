@@ -77,11 +77,16 @@ internal sealed class Routes(EngineApiOptions options, LocalEngine engine, Syste
     {
         ("GET", ["version"]) => system.VersionAsync(r),
         ("GET", ["info"]) => system.InfoAsync(r),
-        ("GET", ["networks"]) => _networks.ListAsync(r),
-        ("GET", ["networks", var id]) => _networks.InspectAsync(r, id),
+        ("GET", ["networks"]) => IfEngineRespondsAsync(r, () => _networks.ListAsync(r)),
+        ("GET", ["networks", var id]) => IfEngineRespondsAsync(r, () => _networks.InspectAsync(r, id)),
+        ("POST", ["networks", var id, "connect" or "disconnect"]) => IfEngineRespondsAsync(r, () => _networks.ConnectAsync(r, id)),
         ("POST", ["networks", "prune"]) => _networks.PruneAsync(r),
         _ => null,
     };
+
+    // Otherwise its networks would seem to be gone.
+    private async Task IfEngineRespondsAsync(ApiRequest r, Func<Task> serve) =>
+        await (await engine.TryGetAsync(r, "/networks") is null ? engine.ForwardAsync(r) : serve());
 
     private Task? ServeContainers(ApiRequest r) => (r.Method, r.Path) switch
     {

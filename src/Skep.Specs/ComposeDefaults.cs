@@ -26,5 +26,12 @@ public static class ComposeDefaults
     public static bool HasStartPeriod(SwarmTask task) =>
         AreIn(SkepLabels.Of(task)) && task.Spec?.Container?.Healthcheck?.StartPeriod is null;
 
+    /// <summary>The names that Compose would have for a task's stack and service; null for a task without these defaults.</summary>
+    public static (string Project, string Service)? ProjectAndServiceOf(SwarmTask task) =>
+        AreIn(SkepLabels.Of(task)) && StackLabels.StackOf(task.ServiceAnnotations) is { } stack
+        && task.ServiceAnnotations.Name.StartsWith($"{stack}_", StringComparison.Ordinal)
+            ? (stack, task.ServiceAnnotations.Name[(stack.Length + 1)..])
+            : null;
+
     private static bool AreIn(SkepLabels labels) => labels[SkepLabels.Defaults] == SkepLabels.OfCompose;
 }

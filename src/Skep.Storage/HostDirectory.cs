@@ -62,7 +62,7 @@ public static class HostDirectory
         {
             ShouldRecursePredicate = static (ref entry) => !entry.Attributes.HasFlag(FileAttributes.ReparsePoint),
         };
-        return times.Take(MaxEntries).DefaultIfEmpty(DateTimeOffset.UnixEpoch).Max();
+        return times.Take(MaxEntries).Append(Directory.GetLastWriteTimeUtc(path)).Max();
     }
 
     private static bool IsLocal(Inode directory)

@@ -18,7 +18,7 @@ public interface IVolumeDirectories
     /// <summary>What the engine would find at the sources of binds.</summary>
     Task<List<BindSource>> InspectPathsAsync(IEnumerable<string> paths, CancellationToken ct);
 
-    /// <summary>The name of a running container outside the cluster that has a task's image, and writes to its data; else null.</summary>
+    /// <summary>The name of a foreign container with a task's image and command that writes to its data, or null.</summary>
     Task<string?> FindTwinAsync(SwarmTask task, CancellationToken ct) => Task.FromResult<string?>(null);
 
     /// <summary>Creates the source of a bind.</summary>

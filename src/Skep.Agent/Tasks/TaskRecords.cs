@@ -25,19 +25,22 @@ internal static class TaskRecords
         Removed = 3,
 
         /// <summary>
-        /// A task that mounts a kept volume of its image. 0.3.0 would delete that volume with the container, and does not start on a file
-        /// with such a record.
+        /// A task that 0.3.0 would harm, so it must not start on this file. It would delete a kept volume of the image with the container,
+        /// and end an attachment whose address is in use.
         /// </summary>
-        TaskWithImageVolume = 4,
+        GuardedTask = 4,
     }
 
     public static ReadOnlySpan<byte> Header => "SKEPTSK\x01"u8;
 
-    public static byte[] Given(SwarmTask task) =>
-        Frame(task.Spec?.Container?.Mounts.Any(ImageVolumes.IsOne) == true ? Kind.TaskWithImageVolume : Kind.Task, task.ToByteArray());
+    public static byte[] Given(SwarmTask task)
+    {
+        bool isGuarded = task.Spec?.Attachment is not null || task.Spec?.Container?.Mounts.Any(ImageVolumes.IsOne) == true;
+        return Frame(isGuarded ? Kind.GuardedTask : Kind.Task, task.ToByteArray());
+    }
 
     /// <summary>Whether a frame keeps an earlier release from reading the file.</summary>
-    public static bool BarsDowngrade(byte[] frame) => (Kind)frame[8] == Kind.TaskWithImageVolume;
+    public static bool BarsDowngrade(byte[] frame) => (Kind)frame[8] == Kind.GuardedTask;
 
     public static byte[] StatusOf(string taskId, TaskStatus status) => Frame(
         Kind.Status,
@@ -94,7 +97,7 @@ internal static class TaskRecords
     {
         switch (kind)
         {
-            case Kind.Task or Kind.TaskWithImageVolume:
+            case Kind.Task or Kind.GuardedTask:
                 SwarmTask task = SwarmTask.Parser.ParseFrom(payload);
                 if (tasks.TryGetValue(task.Id, out SwarmTask? before))
                 {

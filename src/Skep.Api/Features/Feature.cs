@@ -63,6 +63,9 @@ public sealed record Feature(Version Since)
     /// <summary>Asking a registry for a digest through the engine. The node needs it.</summary>
     public static Feature ImageLookups { get; } = new(Release04);
 
+    /// <summary>Containers that are not tasks on overlay networks. It needs a finalized upgrade, and their node needs it.</summary>
+    public static Feature Attachments { get; } = new(Release04);
+
     /// <summary>The record of the project directories that a stack binds. It needs a finalized upgrade.</summary>
     public static Feature ProjectDirectories { get; } = new(Release04);
 

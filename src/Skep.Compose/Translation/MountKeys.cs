@@ -198,6 +198,8 @@ internal sealed class MountKeys
             case "bind":
                 return Bind(service, mount, keys);
             case "volume":
+                // The short syntax puts z and Z there. The engine labels its volumes anyway.
+                keys["bind"]["selinux"].Whole();
                 return Volume(mount, keys);
             case "tmpfs":
                 mount.Type = MountType.Tmpfs;

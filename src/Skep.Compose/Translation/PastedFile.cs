@@ -47,7 +47,7 @@ public static class PastedFile
             if (service["pull_policy"] is { Text: "always" } policy)
             {
                 policy.Warning(
-                    "ignored: the tags of a pasted file are not resolved, so an unchanged service keeps its image; change the tag, or use "
+                    "ignored: the console resolves only new tags, so an unchanged service keeps its image; change the tag, or use "
                     + "swarmctl stack deploy");
             }
         }

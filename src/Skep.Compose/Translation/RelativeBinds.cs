@@ -240,7 +240,7 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
             string[] user = service.Container.User.Split(':', 2);
             (file.Uid, file.Gid) = (Numeric(user[0]), Numeric(user.Length > 1 ? user[1] : ""));
             keys.Warning($"{stack.Show(path)} is private: in the container it belongs to user {file.Uid}, but users of the cluster can "
-                + "read configs; declare it as a secret if it is one");
+                + "read configs; declare it as a secret if it is one. If the image runs as another user, give its number in the key user");
         }
         data.Ship(service, path, file, keys);
 

@@ -63,7 +63,7 @@ internal sealed class ContainerCreation(LocalEngine engine, INetworkAttacher att
         {
             Target = network,
             Addresses = { addresses.Where(static address => address.Length > 0) },
-            Aliases = { TextsOf(endpoint?["Aliases"]).Prepend(containerName).Where(AttachmentRules.IsDnsName).Distinct() },
+            Aliases = { TextsOf(endpoint?["Aliases"]).Prepend(containerName).Where(AttachmentRules.IsContainerAlias).Distinct() },
         };
     }
 
@@ -80,6 +80,11 @@ internal sealed class ContainerCreation(LocalEngine engine, INetworkAttacher att
         JsonObject host = Section(container, "HostConfig"), endpoints = Section(Section(container, "NetworkingConfig"), "EndpointsConfig");
         string mode = TextOf(host["NetworkMode"]);
         List<AttachedNetwork> attached = [];
+
+        // The mode may be the ID of a network whose endpoint has its name.
+        bool isModeListed = mode.Length == Ids.Length && endpoints.Count > 0 && !endpoints.ContainsKey(mode)
+            && await engine.TryGetAsync(r, $"/networks/{Uri.EscapeDataString(mode)}") is null;
+        mode = isModeListed ? endpoints.First().Key : mode;
         List<string> names = [.. endpoints.Select(static pair => pair.Key).Prepend(mode).Distinct().Where(static n => !IsPredefined(n))];
         foreach (string name in names)
         {

@@ -64,6 +64,12 @@ internal sealed class SystemRoutes(LocalEngine engine, Func<string> nodeId)
     public async Task InfoAsync(ApiRequest r)
     {
         var info = await engine.TryGetAsync(r, "/info") as JsonObject;
+        if (info is null && !r.IsManager && engine.Exists)
+        {
+            // A worker has nothing but its engine to show, so that one's failure is the response.
+            await engine.ForwardAsync(r);
+            return;
+        }
         var swarm = new JsonObject
         {
             ["NodeID"] = nodeId(),

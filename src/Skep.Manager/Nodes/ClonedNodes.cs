@@ -28,7 +28,7 @@ internal static class ClonedNodes
     /// this one is the original, and was only cut off when a copy took its place.
     /// </summary>
     public static bool IsOriginal(IStoreView view, string nodeId, NodeDescription? offered) =>
-        BootOf(offered) is { } boot && EarlierBoots.Find(view, nodeId)?.BootIds.Contains(boot) == true;
+        SkepMark.BootOf(offered) is { } boot && EarlierBoots.Find(view, nodeId)?.BootIds.Contains(boot) == true;
 
     /// <summary>Call it before a registration replaces the node's description.</summary>
     public static void NoteBoot(WriteTransaction tx, string nodeId, NodeDescription? offered)
@@ -41,7 +41,8 @@ internal static class ClonedNodes
         else if (IsOtherBoot(node, offered))
         {
             IEnumerable<string> earlier = EarlierBoots.Find(tx, nodeId)?.BootIds ?? [];
-            EarlierBoots.Put(tx, nodeId, new() { BootIds = { earlier.Append(BootOf(node!.Description)!).TakeLast(MaxEarlierBoots) } });
+            string last = SkepMark.BootOf(node!.Description)!;
+            EarlierBoots.Put(tx, nodeId, new() { BootIds = { earlier.Append(last).TakeLast(MaxEarlierBoots) } });
         }
     }
 
@@ -49,7 +50,7 @@ internal static class ClonedNodes
 
     /// <summary>Whether a node registers from another boot of a machine than before. Earlier releases do not say.</summary>
     public static bool IsOtherBoot(Node? node, NodeDescription? offered) =>
-        BootOf(node?.Description) is { } known && BootOf(offered) is { } boot && boot != known;
+        SkepMark.BootOf(node?.Description) is { } known && SkepMark.BootOf(offered) is { } boot && boot != known;
 
     public static StoredClone Describe(Node node, NodeDescription clone, string? address, DateTimeOffset now) => new()
     {
@@ -83,6 +84,4 @@ internal static class ClonedNodes
         + $"{clone.Address}, and was refused as a clone";
 
     private static bool IsRecent(StoredClone clone, DateTimeOffset now) => (now - clone.RefusedAt.ToDateTimeOffset()).Duration() < ShownFor;
-
-    private static string? BootOf(NodeDescription? description) => description?.Engine?.Labels.GetValueOrDefault(SkepMark.BootLabel);
 }

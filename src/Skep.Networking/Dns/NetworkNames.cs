@@ -71,7 +71,7 @@ internal sealed class NetworkNames
             return Draw(hosts, search, tasks: false, addresses, random);
         }
 
-        List<NameOwner>? owners = Find(_byName, name);
+        List<NameOwner>? owners = PreferServices(Find(_byName, name));
         if (owners is not null && hosts is not null && AreStarting(hosts, owners))
         {
             return Draw(hosts, search, tasks: false, addresses, random);
@@ -84,6 +84,12 @@ internal sealed class NetworkNames
 
     private static List<NameOwner>? Find(Dictionary<string, List<NameOwner>> names, ReadOnlySpan<char> name) =>
         names.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out List<NameOwner>? owners) ? owners : null;
+
+    // A container that is not a task may have a service's name, as that of a compose project which has moved in.
+    private static List<NameOwner>? PreferServices(List<NameOwner>? owners) =>
+        owners is [_, _, ..] && owners.Exists(static o => o.IsService) && owners.Exists(static o => o.ServiceId.Length == 0)
+            ? owners.FindAll(static owner => owner.ServiceId.Length > 0)
+            : owners;
 
     // A service's name is often also the host name of its task. Its virtual IP refuses connections until that task is healthy, and the
     // members of a cluster become healthy only after they have reached each other.

@@ -140,7 +140,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
         _disks.AddMetrics(_meter);
         _relay = new RelayListener(node, containers.BuiltInClients, () => [.. remotes.All.Select(AddressOf)], _meter);
         node.TaskSockets?.ConnectManager = _relay.Servers.ConnectEngineApiAsync;
-        node.TaskSockets?.Backend.Attacher = new EngineSockets.NetworkAttacher(_agent.Sessions, containers.Attachments, time, _logger);
+        node.TaskSockets?.Backend.Attacher = new NetworkAttacher(_agent.Sessions, containers.Attachments, time, _logger);
     }
 
     public NodeAgent Agent => _agent;

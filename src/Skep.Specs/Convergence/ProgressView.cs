@@ -135,9 +135,15 @@ public sealed class ProgressView
 
     private static bool IsWanted(SwarmTask task) => task.DesiredState <= TaskState.Complete;
 
-    private static List<SlotProgress> MarkEarlyExits(List<SlotProgress> slots) => slots.Exists(static slot => slot.State == SlotState.Done)
-        ? slots.ConvertAll(static slot => slot.State == SlotState.Exited ? slot with { Condition = SlotState.ExitedEarly } : slot)
-        : slots;
+    // A slot that was added after an exit, such as for a new node, says nothing about it.
+    private List<SlotProgress> MarkEarlyExits(List<SlotProgress> slots)
+    {
+        DateTimeOffset runningSince = slots.Where(static slot => slot.State == SlotState.Done).SelectMany(static slot => slot.History)
+            .Where(task => _snapshot.UpToDate.Contains(task.Id)).Select(TaskTimes.CreatedAt).DefaultIfEmpty(DateTimeOffset.MaxValue).Min();
+        return slots.ConvertAll(slot => slot.State == SlotState.Exited && TaskTimes.ReportedAt(slot.Task) >= runningSince
+            ? slot with { Condition = SlotState.ExitedEarly }
+            : slot);
+    }
 
     private bool IsLost(SwarmTask task) => LostTasks.IsLost(task, _nodes.GetValueOrDefault(task.NodeId));
 

@@ -50,8 +50,8 @@ public sealed class ServiceHealth
         IsReady && View.Slots.All(slot => slot.Task.Status.State != TaskState.Running || now - ReportedAt(slot.Task) >= monitor);
 
     /// <summary>The first slot whose task has exited with 0 so long ago that the other replicas are not about to follow.</summary>
-    public SlotProgress? FindEarlyExit(DateTimeOffset now) =>
-        View.Slots.FirstOrDefault(slot => slot.State == SlotState.ExitedEarly && now - ReportedAt(slot.Task) >= MaxSpreadOfExits);
+    public SlotProgress? FindEarlyExit(DateTimeOffset now) => _snapshot.Service.HasUnfinishedUpdate() ? null
+        : View.Slots.FirstOrDefault(slot => slot.State == SlotState.ExitedEarly && now - ReportedAt(slot.Task) >= MaxSpreadOfExits);
 
     /// <summary>The failed tasks of the first slot that is in a crash loop with the current spec; empty if none is.</summary>
     /// <param name="since">Earlier failures do not count.</param>

@@ -68,7 +68,7 @@ public sealed record ServiceVerdict(ProgressView View, Outcome Outcome, string R
             return new(view, Outcome.Failed, rolledBack?.Message ?? $"{view.Count}; {loop.Count} tasks failed in a row", EndingOf(last));
         }
 
-        if (!service.HasUnfinishedUpdate() && health.FindEarlyExit(now) is { } exited)
+        if (health.FindEarlyExit(now) is { } exited)
         {
             return new(view, Outcome.Failed, view.Count, $"{exited.Name} has exited with 0 and is not restarted, although the others run");
         }

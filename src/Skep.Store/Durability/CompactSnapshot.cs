@@ -6,7 +6,7 @@ using Skep.Store.Transactions;
 
 namespace Skep.Store.Durability;
 
-/// <summary>A snapshot from format 2 on: one record per object. A task's base is the previous task of its service and spec version.</summary>
+/// <summary>From format 2 on, one record per object. A task's base is the previous task of its service and spec version.</summary>
 internal static class CompactSnapshot
 {
     public static void Write(IEnumerable<IStoreObject> objects, int format, Stream stream, CancellationToken ct)

@@ -131,6 +131,7 @@ internal static class DrainCommand
         HashSet<string> tied = [.. drain.TiedTasks.Select(static t => t.TaskId)];
         return
             from task in (await s.Control.ListTasksAsync(new() { Filters = new() { NodeIds = { nodeId } } }, cancellationToken: ct)).Tasks
+            where task.Spec?.Attachment is null
             where MovedTask.IsLive(task) || (drain.StartedAt is { } since && task.Meta.UpdatedAt >= since)
             let onlyStops = tied.Contains(task.Id) || task.Slot == 0 || task.JobIteration is not null
             select new MovedTask(task, onlyStops ? MoveKind.Stop : MoveKind.Drain, drain.StartedAt);

@@ -23,7 +23,9 @@ public sealed class The_status_of_services
 
         await ShowsAsync(c, @"api +/bin/sh +1/1 \(unstable: 3 crashes\)", "service", "ls");
         await ShowsAsync(
-            c, @"1 of 1 tasks running, but not converged\n  unstable: 3 crashes in .*\n    \| FATAL: 42\\x1b\[2J\n", "service", "why", "api");
+            c,
+            @"1 of 1 tasks running, but not converged\n  unstable: 3 crashes in .*\n    \| FATAL: 42\\x1b\[2J\n",
+            "service", "why", "api");
         await ShowsAsync(c, @"api \(1/1\) is unstable: 3 crashes", "cluster", "status");
         Assert.Contains("service api is unstable", c.Manager.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("FATAL: 42", await c.OkAsync("service", "ps", "api", "--format", "json"), StringComparison.Ordinal);

@@ -56,6 +56,12 @@ public sealed class A_project_under_Compose_and_under_Skep
             devices: [/dev/zero:/dev/probe]
             device_cgroup_rules: ["c 1:5 r"]
             cgroup: host
+            dns_opt: [attempts:4]
+            links: ["db:linked"]
+            mem_limit: 64m
+            pids_limit: 99
+            ports: ["8099:80"]
+            logging: { driver: json-file, options: { max-size: 1m } }
             secrets: [token]
             configs: [{ source: motd, target: /motd }]
             volumes: [./state:/state, ./probe:/probe:ro, shared:/shared]
@@ -81,13 +87,13 @@ public sealed class A_project_under_Compose_and_under_Skep
         {
           address=$(ping -c 1 app | sed -n 's/^PING.*(\(.*\)):.*/\1/p')
           httpd -p $address:80 -h /scratch && echo "binds its service's name"
-          for name in app app-host db db-host sql 10.78.0.200; do echo "$name: $(timeout 5 wget -qO- $name)"; done
+          for name in app app-host db db-host sql linked 10.78.0.200; do echo "$name: $(timeout 5 wget -qO- $name)"; done
           env | sort
           hostname; pwd; id -u; id -G; umask; ulimit -Sn; ulimit -Hn
           echo "parent: $PPID"
           grep -E '^(Cap|NoNewPrivs|Seccomp:)' /proc/self/status
           cat /proc/sys/net/core/somaxconn /proc/self/oom_score_adj /run/secrets/token /motd
-          grep legacy /etc/hosts; grep ^search /etc/resolv.conf
+          grep legacy /etc/hosts; grep ^search /etc/resolv.conf; grep -o 'attempts:[0-9]*' /etc/resolv.conf
           readlink /proc/self/ns/cgroup; head -c 1 /dev/probe | od -An
           df -k /dev/shm | awk 'NR == 2 { print $2 }'
           for path in / /state /probe /shared /scratch; do touch $path/w 2>/dev/null && echo "$path is writable"; done
@@ -126,6 +132,18 @@ public sealed class A_project_under_Compose_and_under_Skep
         return project;
     }
 
+    // The published port, and the settings that only the engine shows.
+    private static async Task<string> ObserveFromOutsideAsync(LanCluster c)
+    {
+        string page = "";
+        await c.UntilAsync("the published port responds", async () =>
+            (page = await c.Outside.RunAsync($"curl --silent --noproxy '*' --max-time 2 http://{c[1].Address}:8099/ || true")).Length > 0);
+        const string Format = "{{with .HostConfig}}{{.Memory}} {{.PidsLimit}} {{.LogConfig}}{{end}}";
+        const string OfApp = "--filter label=com.docker.compose.project=judged --filter label=com.docker.compose.service=app";
+        string docker = $"{CondaPrograms.Docker} --host unix://{c[1].Machine.Engine.Socket}";
+        return page + await c.Outside.RunAsync($"{docker} inspect --format '{Format}' $({docker} ps --quiet {OfApp})");
+    }
+
     private static async Task<List<string>> ObserveAsync(LanCluster c, Project project, Func<Task<Said>> deploy)
     {
         List<string> steps = [];
@@ -152,7 +170,7 @@ public sealed class A_project_under_Compose_and_under_Skep
         async Task RecordAsync()
         {
             await c.UntilAsync("the probe has recorded its facts", () => Task.FromResult(project.Read("state/facts").Length > 0));
-            steps.Add(project.Read("state/facts") + project.Read("state/events"));
+            steps.Add(project.Read("state/facts") + project.Read("state/events") + await ObserveFromOutsideAsync(c));
             File.Delete(project.PathOf("state/facts"));
         }
     }

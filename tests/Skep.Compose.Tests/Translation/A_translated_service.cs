@@ -25,7 +25,7 @@ public sealed class A_translated_service
 
     [Fact]
     public void Of_a_pasted_file_warns_that_its_tag_is_not_pulled_again() => Assert.StartsWith(
-        "services.web.pull_policy: ignored: the tags of a pasted file are not resolved",
+        "services.web.pull_policy: ignored: the console resolves only new tags",
         Assert.Single(PastedFile.Translate(new() { Text = "services: {web: {image: x, pull_policy: always}}" }).Problems).Message);
 
     [Fact]

@@ -97,6 +97,29 @@ public sealed class All_views_of_a_service
         Assert.Equal(isDoubted, why.Reasons.Any(static reason => reason.Summary.Contains("cannot tell", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData(Restart.None)]
+    [InlineData(Restart.OnFailure)]
+    public void Accept_a_changed_script_that_finishes_as_the_one_before(Restart condition)
+    {
+        var c = new RolloutCluster();
+        c.Manager.FateOf = FateOf;
+        foreach (Restart next in (Restart[])[Restart.OnFailure, condition])
+        {
+            string argument = $"{c.Manager.Now}";
+            c.Stacks.Start(Shop.Of(Shop.Service("it", "exit").With(spec =>
+            {
+                spec.Task.Restart = Policy(next);
+                spec.Task.Container.Args.Add(argument);
+            })));
+
+            c.Run(20);
+
+            Assert.Equal(Deployment.Types.State.Succeeded, c.Stacks.Deployment.State);
+            Assert.Equal(State.Complete, Assert.Single(c.Stacks.Get().Services).State);
+        }
+    }
+
     private static Fate FateOf(SwarmTask task) => (task.Spec.Container.Image, task.Slot) switch
     {
         ("exit", _) or ("exit-once" or "exit-in-turn", 1) => Fate.CompletesAfter(1),

@@ -32,6 +32,15 @@ public sealed class Names_inside_a_stack
     }
 
     [Fact]
+    public void Mean_a_service_rather_than_a_container_that_is_not_a_task()
+    {
+        EndpointEntry container = Replica("edge", "", 0, ["10.0.1.7"]).With(static entry => entry.Task.Aliases.Add("api"));
+        Put(InStack("edge", "staging", "api", "10.0.1.4"), container);
+
+        Assert.Equal(["10.0.1.4"], Resolve("api"));
+    }
+
+    [Fact]
     public void Mean_another_stack_if_the_own_one_lacks_them()
     {
         Put(InStack("edge", "staging", "api", "10.0.1.4"));

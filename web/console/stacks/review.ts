@@ -13,6 +13,7 @@ export const MAX_BYTES: Record<Source, number> = { text: 1024 * 1024, variables:
 const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
 const FINGERPRINT_BYTES = 1024;
 const CONCURRENT_LOOKUPS = 4;
+const IMAGE_FIELD = "task.container.image";
 
 export interface Draft extends Record<Source, string> {
   name: string;
@@ -55,10 +56,9 @@ export async function review(send: typeof call, draft: Draft): Promise<Review> {
   const ofFile = problemsOfFile(problems);
   if (!translated) return { draft, problems: sorted(ofFile) };
 
-  const { stack, unpinned } = await pinImages(send, translated);
-  const request = requestOf(stack, draft);
-  checkSize("With its aliases and variables expanded, the stack", JSON.stringify(request), MAX_REQUEST_BYTES - FINGERPRINT_BYTES);
-  const plan = await send("Stacks/Plan", request).catch(explain);
+  const first = await planOf(send, translated, draft);
+  const { stack, unpinned } = await pinImages(send, translated, withNewImages(first));
+  const plan = JSON.stringify(stack) === JSON.stringify(translated) ? first : await planOf(send, stack, draft);
   return { draft, stack, plan, problems: sorted([...ofFile, ...unpinned, ...problemsOfPlan(plan, stack.locations)]) };
 }
 
@@ -73,14 +73,31 @@ export async function deploy(send: typeof call, { draft, stack = {}, plan }: Rev
   return { ...(await review(send, draft)), isReplacement: true };
 }
 
-// Managers keep the digest of a tag that is not pinned here, if the service has that tag already.
-async function pinImages(send: typeof call, stack: StackSpec): Promise<{ stack: StackSpec; unpinned: Problem[] }> {
+function planOf(send: typeof call, stack: StackSpec, draft: Draft): Promise<StackPlan> {
+  const request = requestOf(stack, draft);
+  checkSize("With its aliases and variables expanded, the stack", JSON.stringify(request), MAX_REQUEST_BYTES - FINGERPRINT_BYTES);
+  return send("Stacks/Plan", request).catch(explain);
+}
+
+// Only these are pinned, so an unchanged file restarts nothing.
+function withNewImages({ objects = [] }: StackPlan): Set<string | undefined> {
+  const services = objects.filter(({ kind }) => kind === "service");
+  const changed = services.filter(({ action, plan }) => action === "CREATE" || plan?.changes?.some(({ field }) => field === IMAGE_FIELD));
+  return new Set(changed.map(({ plan }) => plan?.name));
+}
+
+async function pinImages(
+  send: typeof call,
+  stack: StackSpec,
+  names: Set<string | undefined>,
+): Promise<{ stack: StackSpec; unpinned: Problem[] }> {
   const services = [...(stack.services ?? [])];
   const warnings = new Set<string>();
   const queue = services.entries();
   async function pinNext() {
     for (const [index, service] of queue) {
-      const { spec, warning } = service.spec && !service.keeps_digest ? await pinImage(send, service.spec) : { ...service, warning: "" };
+      if (!service.spec || !names.has(service.spec.annotations?.name)) continue;
+      const { spec, warning } = await pinImage(send, service.spec);
       services[index] = { ...service, spec };
       if (warning) warnings.add(warning);
     }

@@ -35,14 +35,22 @@ test("the stack that was planned is deployed, with the plan's fingerprint", asyn
   ]);
 });
 
-test("tags are pinned before the plan, and one that cannot be pinned is a warning", async () => {
-  const serviceWith = (image: string) => ({ spec: { task: { container: { image } } } });
-  const translated = { stack: { services: ["web:1", "local:1", "db@sha256:1"].map(serviceWith) } };
-  const { send } = manager(translated, { reference: "web:1@sha256:2" }, new Refused({ code: "NotFound", message: "denied" }), {});
+test("new tags are pinned, and one that cannot be pinned is a warning", async () => {
+  const serviceWith = (image: string) => ({ spec: { annotations: { name: image.split(":")[0] }, task: { container: { image } } } });
+  const translated = { stack: { services: ["web:1", "local:1", "db:1"].map(serviceWith) } };
+  const first: StackPlan = {
+    objects: [
+      { kind: "service", action: "UPDATE", plan: { name: "web", changes: [{ field: "task.container.image" }] } },
+      { kind: "service", action: "CREATE", plan: { name: "local" } },
+      { kind: "service", action: "NONE", plan: { name: "db" } },
+    ],
+  };
+  const denied = new Refused({ code: "NotFound", message: "denied" });
+  const { send } = manager(translated, first, { reference: "web:1@sha256:2" }, denied, { fingerprint: "pinned" });
 
-  const { stack, problems } = await review(send, DRAFT);
+  const { stack, plan, problems } = await review(send, DRAFT);
 
-  assert.deepEqual(stack?.services, ["web:1@sha256:2", "local:1", "db@sha256:1"].map(serviceWith));
+  assert.deepEqual([stack?.services, plan?.fingerprint], [["web:1@sha256:2", "local:1", "db:1"].map(serviceWith), "pinned"]);
   assert.match(problems.map(({ message }) => message).join(), /^local:1 is not pinned .*: denied$/);
 });
 

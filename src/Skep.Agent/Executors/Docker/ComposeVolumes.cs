@@ -11,8 +11,9 @@ namespace Skep.Agent.Executors.Docker;
 internal sealed class ComposeVolumes
 {
     public const string ProjectLabel = "com.docker.compose.project";
+    public const string ServiceLabel = "com.docker.compose.service";
 
-    private const string ServiceLabel = "com.docker.compose.service", OneOffLabel = "com.docker.compose.oneoff";
+    private const string OneOffLabel = "com.docker.compose.oneoff";
 
     // These keep a node's report within its size.
     private const int MaxMounts = 200;

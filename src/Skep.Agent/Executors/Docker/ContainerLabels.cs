@@ -1,5 +1,6 @@
 using Skep.Agent.Tasks;
 using Skep.Api;
+using Skep.Specs;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -15,6 +16,13 @@ internal static class ContainerLabels
     public static Dictionary<string, string> Of(SwarmTask task, string stateDirectory)
     {
         var labels = new Dictionary<string, string>();
+
+        // Applications find their containers by these. Compose itself ignores a container without the hash of its settings.
+        if (ComposeDefaults.ProjectAndServiceOf(task) is var (project, service))
+        {
+            (labels[ComposeVolumes.ProjectLabel], labels[ComposeVolumes.ServiceLabel]) = (project, service);
+        }
+
         foreach ((string? name, string? value) in task.Spec.Container.Labels)
         {
             labels[name] = value;

@@ -151,12 +151,18 @@ internal sealed class EngineClient : IDisposable
         }
     }
 
+    // A login comes from a user, and must stay the value of one header.
+    private static string CheckedLogin(string registryAuth) =>
+        registryAuth.All(static c => char.IsAsciiLetterOrDigit(c) || c is '+' or '/' or '-' or '_' or '=')
+            ? registryAuth
+            : throw new TaskRejectedException("the registry login is invalid: expected base64, as docker login sends it");
+
     /// <summary>Has the engine ask an image's registry for the digest of its tag. The caller bounds the time.</summary>
     public Task<string?> FindDigestAsync(string image, string registryAuth, CancellationToken ct) => CallUnboundedAsync(
         async (_, token) =>
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, await UriAsync($"/distribution/{image}/json", token));
-            request.Headers.TryAddWithoutValidation("X-Registry-Auth", registryAuth);
+            request.Headers.Add("X-Registry-Auth", CheckedLogin(registryAuth));
             using HttpResponseMessage response = await _http.SendAsync(request, token);
             await CheckAsync(response, token);
             return (string?)JsonNode.Parse(await response.Content.ReadAsStringAsync(token))?["Descriptor"]?["digest"];

@@ -83,8 +83,11 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     {
         HashSet<string> volumes = [.. NamedVolumes.WrittenBy(task).Select(static mount => mount.Volume)];
         HashSet<string> paths = [.. HostBinds.PathsOf(task.Spec)];
+        IList<ContainerListResponse> own =
+            await ListAsync(new() { All = true, Filters = Filters(("label", $"{ContainerLabels.TaskId}={task.Id}")) }, ct);
         IEnumerable<string> twins =
             from container in await ListAsync(new(), ct)
+            where own.Any(created => created.Command == container.Command)
             where container.Labels?.ContainsKey(ContainerLabels.StateDirectory) != true
             where Specs.ImageReference.ShareRepository(container.Image, task.Spec.Container.Image)
             from mount in container.Mounts ?? []
@@ -174,7 +177,8 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     {
         HashSet<string> anonymous = [.. volumes.Select(static volume => volume.Name).Where(NamedVolumes.IsAnonymous)];
         var ofCompose = new ContainersListParameters { All = true, Filters = Filters(("label", ComposeVolumes.ProjectLabel)) };
-        return _compose.Update(anonymous.Count == 0 ? [] : await ListAsync(ofCompose, ct), anonymous);
+        IList<ContainerListResponse> labeled = anonymous.Count == 0 ? [] : await ListAsync(ofCompose, ct);
+        return _compose.Update(labeled.Where(static container => !container.Labels.ContainsKey(ContainerLabels.TaskId)), anonymous);
     }
 
     private async Task CheckNoUserAsync(string name, Func<ContainerListResponse, bool> counts, CancellationToken ct)

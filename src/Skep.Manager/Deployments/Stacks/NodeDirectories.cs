@@ -154,8 +154,7 @@ internal sealed class NodeDirectories(ClusterStore store, FindDirectories search
         List<Node> candidates =
         [
             .. all.List<Node>()
-                .Where(node => request.BootId.Length > 0
-                    && node.Description?.Engine?.Labels.GetValueOrDefault(SkepMark.BootLabel) == request.BootId)
+                .Where(node => request.BootId.Length > 0 && SkepMark.BootOf(node.Description) == request.BootId)
                 .Where(HasHadEngine)
                 .OrderBy(NodeNames.Of, StringComparer.Ordinal),
         ];

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
 using Skep.Manager.Orchestration;
 using Skep.V1;
 
@@ -9,7 +10,7 @@ namespace Skep.Manager.Recovery;
 internal static class RestoredVolumes
 {
     /// <param name="isClone">Whether the original cluster may still use the repositories.</param>
-    public static void Reset(StoreSnapshot store, bool isClone)
+    public static void Reset(StoreSnapshot store, bool isClone, DateTimeOffset now)
     {
         HashSet<string> nodes = [.. store.Nodes.Select(static node => node.Id)];
         List<Resource> kept =
@@ -26,7 +27,7 @@ internal static class RestoredVolumes
             }
             else if (ServiceData.Stored.Read(resource) is (_, StoredServiceData found))
             {
-                resource.Payload.Value = new StoredServiceData(found) { IsRestored = true }.ToByteString();
+                resource.Payload.Value = new StoredServiceData(found) { RestoredAt = now.ToTimestamp() }.ToByteString();
             }
             else if (StoredVolumes.Kind.Read(resource) is (_, StoredVolume volume))
             {

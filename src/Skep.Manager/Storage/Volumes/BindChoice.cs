@@ -25,8 +25,6 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
     /// <summary>The paths whose node no other service has settled.</summary>
     public List<string> OwnPaths => [.. Own.Select(static source => source.Path)];
 
-    public bool NeedsSearch => Own.Any() && (sharer is not null || rivals.Count > 0 || !Own.All(static source => source.HasData));
-
     private IEnumerable<BindSource> Own => local.Where(source => sharer?.Paths.Contains(source.Path) != true);
 
     public BindDecision Make(BindSearch search)
@@ -55,11 +53,24 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
         List<BindHolder> complete = holders.FindAll(holder => PathsWithData(holder).Count() == pathsWithData);
         if (complete.Find(holder => holder.Node.Id == here.Id) is { } own)
         {
-            bool mayLackData = NeedsSearch && search.Silent.Count > 0;
+            // Where the scheduler has put the task says nothing about which copy is the current one.
+            if (complete.Exists(other => IsNewer(other, own)))
+            {
+                return AskToChoose(complete.Select(static holder => holder.Node));
+            }
+            bool mayLackData = !Own.All(static source => source.HasData) && search.Silent.Count > 0;
             return mayLackData ? StartEmpty(search) : Adopt(own);
         }
         return complete is [var only] ? Adopt(only) : AskToChoose(holders.Select(static holder => holder.Node));
     }
+
+    private static bool IsNewer(BindHolder other, BindHolder own) => !ShareMachine(other.Node, own.Node)
+        && other.Sources.Exists(theirs => theirs is { HasData: true, ModifiedAt: not null }
+            && own.Sources.Exists(ours => ours.Path == theirs.Path && ours.ModifiedAt is { } modified && modified < theirs.ModifiedAt));
+
+    // They see one directory, which may change between their two looks.
+    private static bool ShareMachine(Node a, Node b) =>
+        SkepMark.BootOf(a.Description) is { } boot && boot == SkepMark.BootOf(b.Description);
 
     private static IEnumerable<string> PathsWithData(BindHolder holder) =>
         holder.Sources.Where(static source => source.HasData).Select(static source => source.Path);

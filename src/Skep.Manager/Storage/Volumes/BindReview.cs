@@ -106,15 +106,17 @@ internal sealed class BindReview
         ServiceData.Change(tx, _service, found =>
         {
             found.Directories.Add(known);
-            found.IsRestored &= IsRunning;
+            found.RestoredAt = IsRunning ? found.RestoredAt : null;
             found.RivalNodeIds.Clear();
             Check(found, instructions);
         });
         return false;
     }
 
-    private bool IsFirstAfterRestore(IStoreView view) =>
-        PinnedNodeId == _node.Id && !IsRunning && ServiceData.Of(view, _service).IsRestored;
+    // A directory that has changed since then had a task that ran through the restore, or a person has chosen it.
+    private bool IsFirstAfterRestore(IStoreView view) => PinnedNodeId == _node.Id && !IsRunning
+        && ServiceData.Of(view, _service).RestoredAt is { } restoredAt
+        && !_local.Exists(source => source.ModifiedAt is { } modifiedAt && modifiedAt > restoredAt);
 
     private List<string> PathsToSearch(IStoreView view)
     {
@@ -130,8 +132,7 @@ internal sealed class BindReview
         {
             return [];
         }
-        BindChoice choice = ChoiceIn(view);
-        return choice.NeedsSearch ? choice.OwnPaths : [];
+        return ChoiceIn(view).OwnPaths;
     }
 
     // The paths that an update has given to a service that has run, and that its node lacks.
@@ -186,7 +187,7 @@ internal sealed class BindReview
         {
             found.Directories.Clear();
             found.Directories.Add(known);
-            (found.MissingPath, found.IsRestored) = ("", false);
+            (found.MissingPath, found.RestoredAt) = ("", null);
         });
         if (nodeId == _node.Id)
         {

@@ -16,6 +16,8 @@ namespace Skep.Manager.Volumes;
 /// <param name="local">What that node has.</param>
 internal sealed class RestoredBinds(IStoreView view, Service service, Node here, List<BindSource> local)
 {
+    private string Stay => $"To continue on {NodeNames.Of(here)}, update the time of {UserText.Short(local[0].Path)} there with touch";
+
     /// <summary>Why its first task since the restore must wait; null if it need not.</summary>
     public string? WhyWait(BindSearch search)
     {
@@ -24,15 +26,13 @@ internal sealed class RestoredBinds(IStoreView view, Service service, Node here,
             if (holder.Sources.Find(source => IsNewer(source) && !IsOfAnotherService(holder.Node, source.Path)) is { } newer)
             {
                 return $"waiting, because the cluster was restored, and {UserText.Short(newer.Path)} has newer files on "
-                    + $"{NodeNames.Of(holder.Node)} than on {NodeNames.Of(here)}. To stay, rename that directory. "
-                    + $"To continue with those files: {BindAdvice.MoveTo(service.Spec, holder.Node.Id)}";
+                    + $"{NodeNames.Of(holder.Node)} than on {NodeNames.Of(here)}. {Stay}. "
+                    + $"To continue with the newer files: {BindAdvice.MoveTo(service.Spec, holder.Node.Id)}";
             }
         }
-
-        // After a restore, nodes need a moment to return.
-        List<Node> awaited = search.Silent.FindAll(static node => !LostTasks.IsDown(node));
-        return awaited.Count == 0 ? null
-            : $"waiting, because the cluster was restored, and {UserText.List(awaited.Select(NodeNames.Of))} may have newer data";
+        return search.Silent.Count == 0 ? null
+            : $"waiting, because the cluster was restored, and {UserText.List(search.Silent.Select(NodeNames.Of))} may have newer data. "
+                + $"Start or remove that node. {Stay}";
     }
 
     private bool IsNewer(BindSource other) => other is { HasData: true, ModifiedAt: not null }

@@ -80,12 +80,12 @@ internal sealed partial class VolumeChecker(
         return instructions;
     }
 
-    // Other containers may share a task's data. One with its image is the same server, such as from a compose project that still exists.
+    // Other containers may share a task's data. One with its image and command is the same server, such as a leftover of Compose.
     private static string? WhyWaitForTwin(IStoreView view, Node node, VolumeReport report) =>
         report.Twin.Length > 0 && view.Get<Service>(view.Get<SwarmTask>(report.TaskId)?.ServiceId ?? "") is { } service
         && HostBinds.HasOneWriter(service.Spec)
             ? $"waiting, because container {UserText.Quote(UserText.Short(report.Twin))} on node {NodeNames.Of(node)}, which is not a "
-                + "task, has the same image and is writing to its data. Remove it, for example with docker compose down"
+                + "task, has the same image and command, and is writing to its data. Remove it, for example with docker compose down"
             : null;
 
     // The task's status has the reason too, but as a text that nothing may decide on.

@@ -32,9 +32,14 @@ public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider ti
         {
             throw Refused(StatusCode.PermissionDenied, $"network {target} not manually attachable");
         }
-        if (request.Config.Aliases.Count > AttachmentRules.MaxAliases || !request.Config.Aliases.All(AttachmentRules.IsDnsName))
+        if (request.Config.Aliases.Count > AttachmentRules.MaxAliases || !request.Config.Aliases.All(AttachmentRules.IsContainerAlias))
         {
-            throw Refused(StatusCode.InvalidArgument, $"config.aliases must be at most {AttachmentRules.MaxAliases} DNS names");
+            throw Refused(
+                StatusCode.InvalidArgument, $"config.aliases must be at most {AttachmentRules.MaxAliases} DNS names without dots");
+        }
+        if (store.Read(view => WhyNotYet(view, nodeId)) is { } notYet)
+        {
+            throw Refused(StatusCode.FailedPrecondition, notYet);
         }
         var attachment = new NetworkAttachmentConfig
         {
@@ -83,6 +88,12 @@ public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider ti
             context.CancellationToken);
         return new();
     }
+
+    // After a downgrade, the node would give up the address while its container uses it.
+    private static string? WhyNotYet(IStoreView view, string nodeId) =>
+        view.Get<Node>(nodeId) is { } node && node.Supports(Feature.Attachments)
+            ? FinalizedRelease.WhyNot(view, Feature.Attachments, "attaching a container on a Skep node")
+            : null;
 
     private static RpcException Refused(StatusCode code, string message) => new(new Status(code, message));
 

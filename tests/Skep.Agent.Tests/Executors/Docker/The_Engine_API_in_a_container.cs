@@ -50,6 +50,18 @@ public sealed class The_Engine_API_in_a_container(EngineFixture fixture) : IDisp
     }
 
     [Fact]
+    public async Task A_registry_login_cannot_add_a_request_of_its_own()
+    {
+        await using var run = new DockerRun(await fixture.GetAsync());
+        const string Login = "e30=\r\n\r\nPOST /volumes/create HTTP/1.1\r\nHost: engine";
+
+        TaskRejectedException e = await Assert.ThrowsAsync<TaskRejectedException>(
+            () => run.Executor.FindDigestAsync("127.0.0.1:1/app:1", Login, TestContext.Current.CancellationToken));
+
+        Assert.Contains("expected base64", e.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_read_only_task_is_refused_if_the_node_cannot_serve_it()
     {
         DockerEngine engine = await fixture.GetAsync();

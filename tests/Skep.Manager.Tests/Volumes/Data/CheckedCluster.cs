@@ -158,7 +158,7 @@ public abstract class CheckedCluster : OperationCluster
     protected void RestoreStore(Snapshot backup)
     {
         Snapshot restored = backup.Clone();
-        RestoredVolumes.Reset(restored.Store, isClone: false);
+        RestoredVolumes.Reset(restored.Store, isClone: false, Cluster.Now);
         Cluster.Store.Restore(Cluster.Store.Version + 1, restored);
         ChangeLeader();
     }

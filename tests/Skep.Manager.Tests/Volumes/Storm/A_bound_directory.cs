@@ -27,6 +27,18 @@ public sealed class A_bound_directory : AgentCluster
     });
 
     [Fact]
+    public Task A_task_that_is_placed_on_the_older_of_two_copies_waits_too() => RunAsync(() =>
+    {
+        Array.ForEach(Nodes, node => Disks.Data[(node, StormStack.Directory)] = 3);
+        Disks.Data[("n3", StormStack.Directory)] = Acknowledged[StormStack.FilesPath] = 7;
+
+        StartDeployment(_file.WithBind);
+        Run(5);
+
+        Assert.Contains("several nodes have data", AdviceFor("uploads"), StringComparison.Ordinal);
+    });
+
+    [Fact]
     public Task The_choice_is_not_made_by_a_node_that_falls_silent_and_it_opens_an_incident() => RunAsync(() =>
     {
         Disks.Data[("n2", StormStack.Directory)] = 3;

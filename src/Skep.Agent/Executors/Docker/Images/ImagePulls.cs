@@ -121,7 +121,7 @@ internal sealed class ImagePulls(EngineClient engine, int maxPulls, ImageLoads l
         var headers = new Dictionary<string, string>();
         if (registryAuth.Length > 0)
         {
-            headers["X-Registry-Auth"] = registryAuth;
+            headers["X-Registry-Auth"] = registryAuth.ReplaceLineEndings("");
         }
 
         string? failure;

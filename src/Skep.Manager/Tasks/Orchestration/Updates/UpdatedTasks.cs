@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs;
 
 namespace Skep.Manager.Orchestration;
 
@@ -43,6 +44,11 @@ internal sealed class UpdatedTasks
                 _tasks.Remove(id);
                 continue;
             }
+            if (HasFinishedAsBefore(task, slots[watched.Key]))
+            {
+                _tasks.Remove(id);
+                continue;
+            }
             if (task.Observed == TaskState.Running && watched.RunningAt is null)
             {
                 watched.RunningAt = now;
@@ -72,6 +78,11 @@ internal sealed class UpdatedTasks
             }
         }
     }
+
+    // A task that replaces a server must not exit. One that replaces a finished script may.
+    private static bool HasFinishedAsBefore(PlannedTask task, Slot slot) => task.Observed == TaskState.Complete
+        && ServiceDefaults.RestartConditionAfter(task.Task) != RestartPolicy.Types.RestartCondition.Any
+        && slot.Tasks.TakeWhile(earlier => earlier.Id != task.Id).LastOrDefault() is { Observed: TaskState.Complete };
 
     private sealed class Watched(SlotKey key)
     {

@@ -30,9 +30,10 @@ internal sealed class RouteReview(IStoreView view)
         }
 
         // Without a router of Skep's, Traefik's labels are meant for the user's own Traefik.
+        const string NoRouter = "its routes will not be served until swarmd runs on a node with --router-http and --router-https";
         return SkepLabels.Requested(service.Spec)[SkepLabels.Route] is null
             ? []
-            : [RouteWarnings.NotServed("the cluster has no router: start swarmd on a node with --router-http and --router-https")];
+            : [new() { Field = $"annotations.labels.{SkepLabels.Route.Name}", Message = NoRouter }];
     }
 
     private static bool ListensOn(Node router, uint port) => router.Description.Engine.Labels[RouterLabel.OfNode].Split(',')

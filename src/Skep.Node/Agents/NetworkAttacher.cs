@@ -8,7 +8,7 @@ using Skep.Api;
 using Skep.EngineApi;
 using Skep.Networking.Model;
 
-namespace Skep.Node.EngineSockets;
+namespace Skep.Node.Agents;
 
 /// <summary>Asks the leader for an attachment, as a Docker Engine does, and waits until this node's agent has set it up.</summary>
 internal sealed partial class NetworkAttacher(AgentSessions sessions, AttachmentRequests requests, TimeProvider time, ILogger logger)

@@ -139,6 +139,12 @@ internal sealed class ProjectDirectories
         string volume = _stack.NameOfBind(path, keys);
         ProjectDirectory? recorded = _facts.Cluster.Bound.FirstOrDefault(bound => bound.Volume == volume);
         bool hasVolume = _facts.Cluster.Volumes.Contains(volume), isWritten = keys["read_only"].Flag != true;
+        if (_facts.Cluster.Incomplete.Contains(volume))
+        {
+            keys.Error($"a copy of {_stack.Show(path)} is in progress, or has broken off; if swarmctl volume operations does not list it, "
+                + $"run swarmctl volume rm {volume}, and deploy again");
+            return Describe(path, keys, Kind.Volume);
+        }
         if (_facts.Choices.TryGetValue(path, out DirectoryChoice choice))
         {
             return Choose(path, keys, choice, recorded, hasVolume);
@@ -194,7 +200,8 @@ internal sealed class ProjectDirectories
                 keys.Error($"no deployment has bound {name}, so there is nothing to keep; remove --directory {name}=keep");
                 break;
             case DirectoryChoice.Bind when !IsOnNode:
-                keys.Error($"cannot bind {name}, because this machine is not a node with an engine; run the command on one, or copy it");
+                keys.Error($"cannot bind {name}, because this machine is not a node with an engine and Skep 0.4 or later; run the "
+                    + "command on one, or copy it");
                 break;
             case DirectoryChoice.Bind when !exists:
                 keys.Error($"cannot bind {name}, because it does not exist; create it");

@@ -8,11 +8,11 @@ internal static class ContainerRoutes
 {
     public static async Task ListAsync(ApiRequest r, LocalEngine engine)
     {
-        var bridges = await OverlayBridges.ReadAsync(r, engine);
+        OverlayBridges bridges = await OverlayBridges.ReadAsync(r, engine);
         string query = QueryFor(r, bridges);
 
         // Sizes can take the engine minutes. It also words the errors.
-        if (bridges.Networks.Count == 0 || r.Flag("size") || await engine.TryGetAsync(r, $"/containers/json{query}") is not JsonArray all)
+        if (bridges.Carried.Count == 0 || r.Flag("size") || await engine.TryGetAsync(r, $"/containers/json{query}") is not JsonArray all)
         {
             await engine.ForwardAsync(r, query: query);
             return;
@@ -26,8 +26,8 @@ internal static class ContainerRoutes
 
     public static async Task InspectAsync(ApiRequest r, LocalEngine engine)
     {
-        var bridges = await OverlayBridges.ReadAsync(r, engine);
-        if (bridges.Networks.Count == 0 || r.Flag("size") || await engine.TryGetAsync(r, r.Target.EncodedPath) is not { } container)
+        OverlayBridges bridges = await OverlayBridges.ReadAsync(r, engine);
+        if (bridges.Carried.Count == 0 || r.Flag("size") || await engine.TryGetAsync(r, r.Target.EncodedPath) is not { } container)
         {
             await engine.ForwardAsync(r);
             return;

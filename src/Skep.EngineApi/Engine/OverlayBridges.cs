@@ -13,7 +13,7 @@ internal sealed class OverlayBridges
     private OverlayBridges(Dictionary<string, Network> byBridge) => _byBridge = byBridge;
 
     /// <summary>As far as the bridges describe them. A worker knows no more.</summary>
-    public IList<Network> Networks => [.. _byBridge.Values];
+    public IList<Network> Carried => [.. _byBridge.Values];
 
     /// <summary>Empty if the engine does not respond.</summary>
     public static async Task<OverlayBridges> ReadAsync(ApiRequest r, LocalEngine engine)

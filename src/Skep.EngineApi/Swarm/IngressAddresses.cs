@@ -38,7 +38,7 @@ internal static class IngressAddresses
             return;
         }
         RepeatedField<Node> nodes = (await r.Control.ListNodesAsync(new(), r.Call)).Nodes;
-        Dictionary<string, string?> addresses = nodes.ToDictionary(static node => node.Id, PrefixOf);
+        var addresses = nodes.ToDictionary(static node => node.Id, PrefixOf);
         foreach (SwarmTask task in lacking)
         {
             if (addresses.GetValueOrDefault(task.NodeId) is { } address)

@@ -149,7 +149,7 @@ internal sealed class NetworkRoutes(LocalEngine engine)
 
     // As in Docker Swarm, a worker knows only the networks that its containers use.
     private async Task<NetworkIndex> KnownAsync(ApiRequest r) =>
-        r.IsManager || !engine.Exists ? await r.NetworksAsync() : new((await OverlayBridges.ReadAsync(r, engine)).Networks);
+        r.IsManager || !engine.Exists ? await r.NetworksAsync() : new((await OverlayBridges.ReadAsync(r, engine)).Carried);
 
     // Null means that the network is the engine's. The names host and bridge are the engine's unless the request asks for the swarm scope.
     private async Task<Network?> FindAsync(ApiRequest r, string key)

@@ -7,9 +7,36 @@ internal sealed class DnsClients
     private readonly Dictionary<string, DnsClient> _byTask = [];
     private readonly Dictionary<UInt128, List<(string NetworkId, DnsClient Client)>> _bySource = [];
 
-    public void Put(SwarmTask task) => Replace(task.Id, DnsClient.Of(task));
+    // By their IDs. A container that is not a task has one for each of its networks.
+    private readonly Dictionary<string, SwarmTask> _attachments = [];
 
-    public void Remove(string taskId) => Replace(taskId, null);
+    public void Put(SwarmTask task)
+    {
+        if (task.Spec?.Attachment is not { } attachment)
+        {
+            Replace(task.Id, DnsClient.Of(task));
+            return;
+        }
+
+        lock (_lock)
+        {
+            _attachments[task.Id] = task;
+            Merge(attachment.ContainerId);
+        }
+    }
+
+    public void Remove(string taskId)
+    {
+        lock (_lock)
+        {
+            if (_attachments.Remove(taskId, out SwarmTask? removed))
+            {
+                Merge(removed.Spec.Attachment.ContainerId);
+            }
+
+            Replace(taskId, null);
+        }
+    }
 
     public DnsClient? Find(UInt128 source)
     {
@@ -30,6 +57,13 @@ internal sealed class DnsClients
 
             return claims[newest].Client;
         }
+    }
+
+    private void Merge(string containerId)
+    {
+        IEnumerable<SwarmTask> own = _attachments.Values.Where(task => task.Spec.Attachment.ContainerId == containerId);
+        var merged = new SwarmTask { Id = $"container/{containerId}", Networks = { own.SelectMany(static task => task.Networks) } };
+        Replace(merged.Id, DnsClient.Of(merged));
     }
 
     private void Replace(string taskId, DnsClient? client)

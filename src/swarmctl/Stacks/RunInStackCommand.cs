@@ -131,10 +131,16 @@ internal static class RunInStackCommand
             }
             if (!ended.IsCompleted && task.Status.State == TaskState.Starting)
             {
-                s.Around.Warn($"the connection to the task was lost ({cause}); waiting for its end. Its output: swarmctl service logs -f "
-                    + job.Spec.Annotations.Name);
+                s.Around.Warn($"the connection to the task was lost ({cause}); waiting for its end. Until then, its output is in "
+                    + $"swarmctl service logs -f {job.Spec.Annotations.Name}");
             }
             Conclude(s, await ended);
+            if (s.ExitCode == 0)
+            {
+                // A script must not take half of a dump, or of a restore, for the whole.
+                throw new UserException(
+                    "the command has exited with 0, but its input or output may be incomplete: the connection was lost");
+            }
         }
         finally
         {

@@ -163,6 +163,28 @@ public sealed class A_project_from_Compose(A_project_from_Compose.Fixture fixtur
     }
 
     [Fact]
+    public async Task Fails_a_one_off_command_whose_output_was_cut_off_by_a_restart_of_its_node()
+    {
+        LanCluster c = await fixture.GetAsync();
+        using Project project = new(c, "cut", Counter);
+        project.Write("data/log", "");
+        _ = (await project.StackAsync(c[2], "deploy")).Ok;
+        const string Dump = "echo first; echo running >/data/dump; until [ -e /data/go ]; do sleep 0.1; done; echo second";
+        Task<Said> run = project.RunOnceAsync("", "cut", "db", "--", "sh", "-c", Dump);
+        await c.UntilAsync("the command runs", () => Task.FromResult(project.Read("data/dump").Length > 0));
+
+        await c[2].Daemon.KillAsync();
+        project.Write("data/go", "");
+        c[2].Daemon.Start();
+
+        Said said = await run;
+        Assert.NotEqual(0, said.Exit);
+        Assert.Contains("its input or output may be incomplete", said.Errors, StringComparison.Ordinal);
+        _ = (await project.StackAsync(c[2], "rm", project.Name)).Ok;
+        await c.Skep.ReadyAsync(3);
+    }
+
+    [Fact]
     public async Task Waits_while_its_container_of_Compose_has_come_back()
     {
         LanCluster c = await fixture.GetAsync();

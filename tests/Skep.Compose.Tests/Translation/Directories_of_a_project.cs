@@ -144,6 +144,15 @@ public sealed class Directories_of_a_project
     }
 
     [Fact]
+    public void Never_become_a_volume_whose_copy_has_broken_off()
+    {
+        _cluster.MergeFrom(new FindDirectoriesResponse { Volumes = { Volume }, Unused = { Volume }, Incomplete = { Volume } });
+        _choices["/opt/shop/data"] = DirectoryChoice.Volume;
+
+        Assert.Contains($"run swarmctl volume rm {Volume}, and deploy again", Assert.Single(Translate().Errors), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Need_a_choice_if_a_failed_deployment_has_left_a_copy_and_then_pin_all_replicas()
     {
         const string Replicas = "services:\n  web: {image: nginx, volumes: [./data:/data], scale: 3}\n";

@@ -19,6 +19,20 @@ public sealed class DnsClientsTests
     }
 
     [Fact]
+    public void Takes_the_attachments_of_one_container_for_one_client()
+    {
+        foreach (SwarmTask task in (SwarmTask[])[Client("a", On("front", "10.0.1.9")), Client("b", On("back", "10.0.2.9", vni: 2))])
+        {
+            task.Spec.Attachment = new() { ContainerId = "c" };
+            _clients.Put(task);
+        }
+        Assert.Equal(("container/c", "container/c"), (Find("10.0.1.9"), Find("10.0.2.9")));
+
+        _clients.Remove("a");
+        Assert.Equal((null, "container/c"), (Find("10.0.1.9"), Find("10.0.2.9")));
+    }
+
+    [Fact]
     public void Gives_a_reused_address_to_the_newer_task()
     {
         _clients.Put(Client("old", On("front", "10.0.1.9")));

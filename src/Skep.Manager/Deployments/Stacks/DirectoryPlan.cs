@@ -17,7 +17,7 @@ internal sealed class DirectoryPlan(IStoreView view, StackSpec stack, LabelScope
     // With the limit on their number, this keeps a record within a transaction.
     private const int MaxChars = 600;
 
-    private readonly IReadOnlyList<ProjectDirectory> _recorded = NodeDirectories.BoundBy(view, stack.Name);
+    private readonly IReadOnlyList<ProjectDirectory> _recorded = DirectoryLookup.BoundBy(view, stack.Name);
 
     /// <summary>The record after the deployment; null if that changes nothing.</summary>
     public StoredDirectories? Record()
@@ -36,7 +36,7 @@ internal sealed class DirectoryPlan(IStoreView view, StackSpec stack, LabelScope
     /// <summary>The directories as a plan shows them, with their nodes.</summary>
     public IEnumerable<ProjectDirectory> Describe(string? nodeOfCopies) => stack.Directories
         .Select(d => d.Kind == Kind.Copy ? new ProjectDirectory(d) { NodeId = nodeOfCopies ?? "" } : d)
-        .Select(d => NodeDirectories.WithNodeName(view, d));
+        .Select(d => DirectoryLookup.WithNodeName(view, d));
 
     public void Check(SpecErrors errors)
     {
@@ -45,7 +45,7 @@ internal sealed class DirectoryPlan(IStoreView view, StackSpec stack, LabelScope
         foreach (ProjectDirectory known in _recorded)
         {
             ProjectDirectory? declared = stack.Directories.FirstOrDefault(d => d.Volume == known.Volume);
-            bool isReplaced = declared is null ? mounted.Contains(known.Volume) : !NodeDirectories.IsSamePlace(known, declared);
+            bool isReplaced = declared is null ? mounted.Contains(known.Volume) : !DirectoryLookup.IsSamePlace(known, declared);
             string name = scope.AllowsAll ? UserText.Short(known.Name) : "a directory of the project";
             errors.AddIf(
                 isReplaced && declared is not { IsChosen: true },

@@ -42,7 +42,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     /// <summary>Asks nodes about paths. None responds if there are no agents.</summary>
     internal FindDirectories SearchDirectories { get; init; } = static (_, _, _) => Task.FromResult(BindSearch.None);
 
-    private NodeDirectories Directories => new(store, SearchDirectories);
+    private DirectoryLookup Directories => new(store, SearchDirectories);
 
     /// <summary>The state of each stack's latest deployment, for metrics.</summary>
     public IReadOnlyList<StackBrief> DeploymentStates() => StoredDeployments.States(store);

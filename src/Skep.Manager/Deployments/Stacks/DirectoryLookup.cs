@@ -11,7 +11,7 @@ using Kind = Skep.V1.ProjectDirectory.Types.Kind;
 namespace Skep.Manager.Stacks;
 
 /// <summary>Tells clients what became of a stack's project directories, and asks nodes about those that are to be bound.</summary>
-internal sealed class NodeDirectories(ClusterStore store, FindDirectories search)
+internal sealed class DirectoryLookup(ClusterStore store, FindDirectories search)
 {
     private const int MaxVolumes = 10_000;
 
@@ -35,6 +35,10 @@ internal sealed class NodeDirectories(ClusterStore store, FindDirectories search
         List<StoredVolume?> records = store.Read(view => response.Volumes.Select(name => StoredVolumes.Find(view, name)).ToList());
         foreach (StoredVolume volume in records.OfType<StoredVolume>())
         {
+            if (volume.Copies.Count > 0 && volume.Copies.All(static copy => copy.Incomplete))
+            {
+                response.Incomplete.Add(volume.Name);
+            }
             if (!spread.Contains(volume.Name))
             {
                 response.Pinned.Add(volume.Name);

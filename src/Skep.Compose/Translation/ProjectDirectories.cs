@@ -141,8 +141,8 @@ internal sealed class ProjectDirectories
         bool hasVolume = _facts.Cluster.Volumes.Contains(volume), isWritten = keys["read_only"].Flag != true;
         if (_facts.Cluster.Incomplete.Contains(volume))
         {
-            keys.Error($"a copy of {_stack.Show(path)} is in progress, or has broken off; if swarmctl volume operations does not list it, "
-                + $"run swarmctl volume rm {volume}, and deploy again");
+            keys.Error($"a copy of {_stack.Show(path)} is in progress, or has broken off; unless swarmctl volume operations lists it "
+                + $"as running, run swarmctl volume rm {volume}, and deploy again");
             return Describe(path, keys, Kind.Volume);
         }
         if (_facts.Choices.TryGetValue(path, out DirectoryChoice choice))

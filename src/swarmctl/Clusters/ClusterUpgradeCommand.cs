@@ -54,6 +54,7 @@ internal static class ClusterUpgradeCommand
         var plan = UpgradePlan.Of(nodes, DigestFor, (int)atATime);
         await TellAsync(s, plan, ct);
         s.Connection.Retries = true;
+        s.Around.ExpectElections();
         long attempt = UpgradePlan.NextAttempt(nodes, s.Now);
         string RequestFor(Node node) => PackageLabels.Request(DigestFor(node), attempt);
         int all = plan.Steps.Sum(step => step.Count);

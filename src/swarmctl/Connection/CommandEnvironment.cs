@@ -85,6 +85,9 @@ internal sealed class CommandEnvironment : InvocationConfiguration
         }
     }
 
+    /// <summary>Turns that warning off, for a command that causes elections itself and waits for their end.</summary>
+    public void ExpectElections() => Volatile.Write(ref _warned, 1);
+
     /// <summary>Unbuffered standard input. .NET's own stream waits for complete lines on a terminal.</summary>
     public Stream OpenInput() => Input ?? new FileStream(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read, bufferSize: 0);
 

@@ -60,6 +60,9 @@ public sealed class A_project_under_Compose_and_under_Skep
             links: ["db:linked"]
             mem_limit: 64m
             pids_limit: 99
+            tty: true
+            stdin_open: true
+            labels: { team: bees }
             ports: ["8099:80"]
             logging: { driver: json-file, options: { max-size: 1m } }
             secrets: [token]
@@ -138,7 +141,8 @@ public sealed class A_project_under_Compose_and_under_Skep
         string page = "";
         await c.UntilAsync("the published port responds", async () =>
             (page = await c.Outside.RunAsync($"curl --silent --noproxy '*' --max-time 2 http://{c[1].Address}:8099/ || true")).Length > 0);
-        const string Format = "{{with .HostConfig}}{{.Memory}} {{.PidsLimit}} {{.LogConfig}}{{end}}";
+        const string Format = "{{with .HostConfig}}{{.Memory}} {{.PidsLimit}} {{.LogConfig}}{{end}} "
+            + "{{with .Config}}{{.Tty}} {{.OpenStdin}} {{.Labels.team}}{{end}}";
         const string OfApp = "--filter label=com.docker.compose.project=judged --filter label=com.docker.compose.service=app";
         string docker = $"{CondaPrograms.Docker} --host unix://{c[1].Machine.Engine.Socket}";
         return page + await c.Outside.RunAsync($"{docker} inspect --format '{Format}' $({docker} ps --quiet {OfApp})");

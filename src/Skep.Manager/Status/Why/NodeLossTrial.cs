@@ -59,7 +59,7 @@ internal sealed class NodeLossTrial(ClusterStore store, WhySnapshot cluster)
         SwarmTask[] tasks = store.Read(view => view.TasksByNode(lost.Node.Id).ToArray());
         List<(SwarmTask Task, (Outcome Outcome, string? Detail) Fate)> fates =
         [
-            .. tasks.Where(static t => t.IsWanted() && NodeState.Holds(t))
+            .. tasks.Where(static t => t.IsWanted() && NodeState.Holds(t) && t.Spec?.Attachment is null)
                 .OrderByDescending(static t => (t.Spec?.Resources?.Reservations?.MemoryBytes, t.Spec?.Resources?.Reservations?.NanoCpus))
                 .ThenBy(static t => t.Id, StringComparer.Ordinal).Select(t => (t, FateOf(t, lost))),
         ];

@@ -60,10 +60,10 @@ public static class AttachmentRules
 
     private static bool IsProcess(ServiceSpec? spec) => spec?.Task?.Generic?.Kind == NodeTraits.ProcessRuntime;
 
-    /// <summary>Whether a name can be an alias.</summary>
     /// <summary>Whether a container that is not a task may have this name. With a dot, any node could claim a public one.</summary>
     public static bool IsContainerAlias(string name) => IsDnsName(name) && !name.Contains('.', StringComparison.Ordinal);
 
+    /// <summary>Whether a name can be an alias.</summary>
     public static bool IsDnsName(string name) => name.Length <= MaxNameLength && name.Split('.').All(static label =>
         label.Length is > 0 and <= MaxLabelLength && label.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_'));
 }

@@ -7,4 +7,7 @@ public interface IImageVolumeController
 {
     /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
     Task<List<ImageVolume>> FindImageVolumesAsync(CancellationToken ct);
+
+    /// <summary>Makes the task's removal leave those that it has written.</summary>
+    void KeepWrittenImageVolumes();
 }

@@ -142,6 +142,12 @@ internal sealed class TaskManager : IDisposable
         }
 
         await (_endpoint?.WithdrawAsync(ct) ?? Task.CompletedTask);
+        if (_imageVolumes is not null && HasStarted(Current))
+        {
+            await RetryAsync(_controller.ShutdownAsync, ct);
+            await _imageVolumes.ReportBeforeRemovalAsync(Current, ct);
+        }
+
         await RetryAsync(_controller.RemoveAsync, ct);
         await ReleaseNetworksAsync(ct);
         await _controller.DisposeAsync();

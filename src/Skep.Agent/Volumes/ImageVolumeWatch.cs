@@ -12,6 +12,7 @@ internal sealed class ImageVolumeWatch(IImageVolumeController controller, Volume
     // If the node is lost between a write and the next check, the service fails over without that data. So checks are frequent, unless
     // they would take more than a hundredth of the time.
     private const int PausePerCheck = 100;
+    private const int AttemptsBeforeRemoval = 3;
 
     private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(30);
@@ -19,25 +20,33 @@ internal sealed class ImageVolumeWatch(IImageVolumeController controller, Volume
     private bool _hasNone;
 
     /// <summary>
-    /// Runs until the leader knows that all of them are written, or the task has ended. The first report also has the
-    /// task's binds, because it may have started unchecked, before an upgrade.
+    /// Runs until the leader knows that all of them are written, or the task has ended. The first report has the unwritten ones
+    /// too, for the case that this node is lost, and the task's binds, because it may have started unchecked, before an upgrade.
     /// </summary>
     public async Task RunAsync(Func<SwarmTask> current, CancellationToken ct)
     {
-        int reported = VolumeReports.BindsOf(current()).Count > 0 ? -1 : 0;
+        // The number of written volumes in the last report that was delivered.
+        int reported = -1;
         int attempts = 1;
-        TimeSpan interval = MinInterval;
+        bool hasBinds = VolumeReports.BindsOf(current()).Count > 0;
+
+        // The leader judges binds differently once it knows that their task runs.
+        TimeSpan interval = hasBinds ? MinInterval : TimeSpan.Zero;
         while (current().Status.State <= TaskState.Running)
         {
             await Task.Delay(interval, time, ct);
             long started = time.GetTimestamp();
             (List<ImageVolume>? all, _) = await TryFindAsync(ct);
             TimeSpan pause = PausePerCheck * time.GetElapsedTime(started);
-            List<ImageVolume> written = all?.FindAll(static volume => volume.IsWritten) ?? [];
-            if (written.Count > reported)
+            if (all is [] && !hasBinds)
             {
-                ReportResult result = await reports.TryReportWrittenAsync(current(), written, ct);
-                (reported, attempts) = result.IsDelivered ? (written.Count, 1) : (reported, attempts + 1);
+                return;
+            }
+            int written = all?.Count(static volume => volume.IsWritten) ?? -1;
+            if (written > reported)
+            {
+                ReportResult result = await reports.TryReportImageVolumesAsync(current(), all!, ct);
+                (reported, attempts) = result.IsDelivered ? (written, 1) : (reported, attempts + 1);
             }
             if (reported == all?.Count)
             {
@@ -56,7 +65,24 @@ internal sealed class ImageVolumeWatch(IImageVolumeController controller, Volume
     {
         (List<ImageVolume>? all, string? failure) = await TryFindAsync(ct);
         List<ImageVolume> written = all?.FindAll(volume => volume.IsWritten && !ImageVolumes.MountsPath(task.Spec, volume.Path)) ?? [];
-        return written.Count > 0 ? (await reports.TryReportWrittenAsync(task, written, ct)).Failure : failure;
+        return written.Count > 0 ? (await reports.TryReportImageVolumesAsync(task, written, ct)).Failure : failure;
+    }
+
+    /// <summary>
+    /// For a task that is removed before its end was reported, as after a long partition. Its removal does not wait for a leader,
+    /// but deletes only the data that a leader has seen and not kept.
+    /// </summary>
+    public async Task ReportBeforeRemovalAsync(SwarmTask task, CancellationToken ct)
+    {
+        for (int attempt = 1; attempt <= AttemptsBeforeRemoval; attempt++)
+        {
+            if (await ReportLastAsync(task, ct) is null)
+            {
+                return;
+            }
+            await Task.Delay(MinInterval, time, ct);
+        }
+        controller.KeepWrittenImageVolumes();
     }
 
     private async Task<(List<ImageVolume>? Volumes, string? Failure)> TryFindAsync(CancellationToken ct)

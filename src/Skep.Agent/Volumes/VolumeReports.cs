@@ -67,15 +67,17 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
         }
     }
 
-    /// <summary>Tells the leader that a task has written to volumes of its image.</summary>
-    public Task<ReportResult> TryReportWrittenAsync(SwarmTask task, List<ImageVolume> written, CancellationToken ct)
+    /// <summary>Tells the leader which volumes of its image a task has, and which of them it has written.</summary>
+    public Task<ReportResult> TryReportImageVolumesAsync(SwarmTask task, List<ImageVolume> ofImage, CancellationToken ct)
     {
         return TryReportAsync(InspectAsync, ct);
 
         async Task<VolumeReport> InspectAsync()
         {
-            VolumeReport report = await InspectAllAsync(task, written.Select(static volume => volume.Name), ct);
-            report.ImageVolumes.Add(written);
+            IEnumerable<string> written = ofImage.Where(static volume => volume.IsWritten).Select(static volume => volume.Name);
+            VolumeReport report = await InspectAllAsync(task, written, ct);
+            report.ImageVolumes.Add(ofImage);
+            report.ServiceId = task.ServiceId;
             return report;
         }
     }

@@ -16,6 +16,9 @@ public static class TaskErrors
     /// <summary>The message of a COMPLETE task that its service's defaults do not restart, because nothing had asked it to stop.</summary>
     public const string FinalExit = "finished by itself";
 
+    /// <summary>The message that the leader gives a COMPLETE task whose node reports a stop by its engine in the same way.</summary>
+    public const string UncertainExit = "finished, or stopped with its engine";
+
     /// <summary>The error of a STARTING task that would be unhealthy, but for the start period of its service's defaults.</summary>
     public const string NotHealthyYet = "its health check is failing, and has 10 minutes from the start to pass; see the service's logs";
 
@@ -57,6 +60,8 @@ public static class TaskErrors
     public static bool IsOutOfMemory(string error) => IsExit(error) && error.Contains($"): {OutOfMemory}", StringComparison.Ordinal);
 
     public static bool IsUnhealthy(string error) => error.Contains(Unhealthy, StringComparison.Ordinal);
+
+    public static bool IsUncertainExit(TaskStatus? status) => status?.Message == UncertainExit;
 
     public static bool IsRejectedByEnforcer(TaskStatus? status) => status?.Message == RejectedByEnforcer;
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;
@@ -133,4 +134,8 @@ internal static class StoredVolumes
 
     /// <summary>Names in the store are case-insensitive, but volume names are not.</summary>
     public static string KeyOf(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
+
+    /// <summary>Whether a node may have data of containers. Its description shows an engine only while that is running.</summary>
+    public static bool HasHadEngine(IStoreView view, Node node) =>
+        NodeTraits.HasEngine(node.Description) || Inventories.Find(view, node.Id) is not null;
 }

@@ -17,17 +17,18 @@ internal sealed class NameIndex(Random random)
     public void Remove(EndpointEntry entry) => Replace(entry.Key, null);
 
     /// <summary>
-    /// Resolves a canonical name. The names of services come before host names, and the client's stack comes before others. Among
+    /// Resolves a canonical name. The kinds of names count in their order, and the client's stack comes before others. Among
     /// equals, NAME takes precedence over NAME.NETWORK, and then the first network that has it.
     /// </summary>
     /// <inheritdoc cref="NetworkNames.Resolve" path="/returns"/>
     public int? Resolve(DnsClient client, ReadOnlySpan<char> name, bool ipv6, Span<UInt128> addresses)
     {
-        var services = new NameSearch(client, client.Networks[0], ipv6, Hostnames: false, OwnStackOnly: false);
+        var services = new NameSearch(client, client.Networks[0], ipv6, NameKind.Service, OwnStackOnly: false);
         lock (_lock)
         {
             return ResolveOwnStackFirst(services, name, addresses)
-                ?? ResolveOwnStackFirst(services with { Hostnames = true }, name, addresses);
+                ?? ResolveOwnStackFirst(services with { Kind = NameKind.Hostname }, name, addresses)
+                ?? ResolveOnNetworks(services with { Kind = NameKind.Container }, name, addresses);
         }
     }
 

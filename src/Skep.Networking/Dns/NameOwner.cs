@@ -42,6 +42,9 @@ internal sealed class NameOwner
     /// <summary>A task's host name; empty for none.</summary>
     public string Hostname { get; private init; } = "";
 
+    /// <summary>Whether it belongs to no service, as a container that is attached to the network.</summary>
+    public bool IsContainer => !IsService && ServiceId.Length == 0;
+
     /// <summary>Whether its names stand for its serving tasks, as with <c>dnsrr</c>.</summary>
     public bool IsRoundRobin => IsService && IPv4 is null && IPv6 is null;
 

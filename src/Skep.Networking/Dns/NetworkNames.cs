@@ -7,6 +7,7 @@ internal sealed class NetworkNames
 
     private readonly Dictionary<string, List<NameOwner>> _byName = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<NameOwner>> _byHostname = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<NameOwner>> _containers = new(StringComparer.Ordinal);
     private readonly Dictionary<UInt128, List<NameOwner>> _byAddress = [];
 
     // Independent of the services' entries, which may arrive after their tasks'.
@@ -21,14 +22,9 @@ internal sealed class NetworkNames
     public void Add(NameOwner owner)
     {
         _owners++;
-        foreach (string name in owner.Names)
+        foreach ((Dictionary<string, List<NameOwner>> table, string name) in EntriesOf(owner))
         {
-            _byName.AddTo(name, owner);
-        }
-
-        if (owner.Hostname.Length > 0)
-        {
-            _byHostname.AddTo(owner.Hostname, owner);
+            table.AddTo(name, owner);
         }
 
         if (owner.IsService)
@@ -43,12 +39,11 @@ internal sealed class NetworkNames
     public void Remove(NameOwner owner)
     {
         _owners--;
-        foreach (string name in owner.Names)
+        foreach ((Dictionary<string, List<NameOwner>> table, string name) in EntriesOf(owner))
         {
-            _byName.RemoveFrom(name, owner);
+            table.RemoveFrom(name, owner);
         }
 
-        _byHostname.RemoveFrom(owner.Hostname, owner);
         if (owner.IsService)
         {
             _stacks.Remove(owner.ServiceId);
@@ -65,13 +60,18 @@ internal sealed class NetworkNames
     /// <returns>How many addresses the name has in that family; null if the name does not exist.</returns>
     public int? Resolve(in NameSearch search, ReadOnlySpan<char> name, Span<UInt128> addresses, Random random)
     {
+        if (search.Kind == NameKind.Container)
+        {
+            return Draw(Find(_containers, name), search, tasks: false, addresses, random);
+        }
+
         List<NameOwner>? hosts = Find(_byHostname, name);
-        if (search.Hostnames)
+        if (search.Kind == NameKind.Hostname)
         {
             return Draw(hosts, search, tasks: false, addresses, random);
         }
 
-        List<NameOwner>? owners = PreferServices(Find(_byName, name));
+        List<NameOwner>? owners = Find(_byName, name);
         if (owners is not null && hosts is not null && AreStarting(hosts, owners))
         {
             return Draw(hosts, search, tasks: false, addresses, random);
@@ -85,11 +85,13 @@ internal sealed class NetworkNames
     private static List<NameOwner>? Find(Dictionary<string, List<NameOwner>> names, ReadOnlySpan<char> name) =>
         names.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out List<NameOwner>? owners) ? owners : null;
 
-    // A container that is not a task may have a service's name, as that of a compose project which has moved in.
-    private static List<NameOwner>? PreferServices(List<NameOwner>? owners) =>
-        owners is [_, _, ..] && owners.Exists(static o => o.IsService) && owners.Exists(static o => o.ServiceId.Length == 0)
-            ? owners.FindAll(static owner => owner.ServiceId.Length > 0)
-            : owners;
+    private IEnumerable<(Dictionary<string, List<NameOwner>> Table, string Name)> EntriesOf(NameOwner owner)
+    {
+        string[] hostname = owner.Hostname.Length > 0 ? [owner.Hostname] : [];
+        return owner.IsContainer
+            ? owner.Names.Union(hostname).Select(name => (_containers, name))
+            : owner.Names.Select(name => (_byName, name)).Concat(hostname.Select(name => (_byHostname, name)));
+    }
 
     // A service's name is often also the host name of its task. Its virtual IP refuses connections until that task is healthy, and the
     // members of a cluster become healthy only after they have reached each other.

@@ -23,6 +23,9 @@ internal static class RunInStackCommand
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PlacementTimeout = TimeSpan.FromMinutes(2);
 
+    // Includes the pull of its image.
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(15);
+
     // A call that has lasted this long had reached a manager.
     private static readonly TimeSpan SuccessfulWatch = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan MaxOutage = TimeSpan.FromMinutes(10);
@@ -116,8 +119,8 @@ internal static class RunInStackCommand
 
     private static async Task FollowAsync(Session s, Service job, CancellationToken ct)
     {
-        await UntilPlacedAsync(s, job, ct);
-        SwarmTask task = await TaskWatch.FirstAsync(s, job.Id, ct, TaskState.Starting);
+        await UntilAsync(s, job, TaskState.Assigned, PlacementTimeout, "no node has taken it", ct);
+        SwarmTask task = await UntilAsync(s, job, TaskState.Starting, StartTimeout, "its node has not prepared it", ct);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task<SwarmTask?> ended = UntilEndedAsync(s, task.Id, ending.Token);
         try
@@ -149,17 +152,18 @@ internal static class RunInStackCommand
         }
     }
 
-    private static async Task UntilPlacedAsync(Session s, Service job, CancellationToken ct)
+    private static async Task<SwarmTask> UntilAsync(
+        Session s, Service job, TaskState state, TimeSpan timeout, string failure, CancellationToken ct)
     {
-        using var timer = new CancellationTokenSource(PlacementTimeout, s.Time);
+        using var timer = new CancellationTokenSource(timeout, s.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
         try
         {
-            await TaskWatch.FirstAsync(s, job.Id, either.Token, TaskState.Assigned);
+            return await TaskWatch.FirstAsync(s, job.Id, either.Token, state);
         }
         catch (Exception e) when (e is OperationCanceledException or RpcException && timer.IsCancellationRequested)
         {
-            throw new UserException($"the command was not started: no node has taken it within {GoDuration.Format(PlacementTimeout)}");
+            throw new UserException($"the command was not started: {failure} within {GoDuration.Format(timeout)}");
         }
     }
 

@@ -185,6 +185,28 @@ public sealed class A_project_from_Compose(A_project_from_Compose.Fixture fixtur
     }
 
     [Fact]
+    public async Task Kills_a_one_off_command_whose_input_was_cut_off_by_a_crash_of_its_node()
+    {
+        LanCluster c = await fixture.GetAsync();
+        using Project project = new(c, "halved", Counter);
+        project.Write("data/log", "");
+        _ = (await project.StackAsync(c[2], "deploy")).Ok;
+        Task<Said> run = project.PipeIntoRunAsync(
+            "echo half; until [ -e go ]; do sleep 0.1; done",
+            "halved", "db", "--", "sh", "-c", "cat >/data/input; echo yes >/data/committed");
+        await c.UntilAsync("the command has read", () => Task.FromResult(project.Read("data/input").Length > 0));
+
+        await c[2].Daemon.KillAsync();
+        c[2].Daemon.Start();
+        await c.UntilAsync("the job is removed", async () => !(await c.Skep.OkAsync("service", "ls")).Contains("halved_db-run-"));
+        project.Write("go", "");
+
+        Assert.Equal((137, ""), ((await run).Exit, project.Read("data/committed")));
+        _ = (await project.StackAsync(c[2], "rm", project.Name)).Ok;
+        await c.Skep.ReadyAsync(3);
+    }
+
+    [Fact]
     public async Task Waits_while_its_container_of_Compose_has_come_back()
     {
         LanCluster c = await fixture.GetAsync();

@@ -8,7 +8,7 @@ namespace Skep.Acceptance.Stacks;
 /// </summary>
 public sealed class A_project_under_Compose_and_under_Skep
 {
-    private const string Compose = """
+    internal const string Compose = """
         services:
           seed:
             image: busybox

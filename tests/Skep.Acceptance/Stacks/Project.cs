@@ -40,6 +40,10 @@ internal sealed class Project : IDisposable
     public Task<Said> RunOnceAsync(string input, params string[] arguments) =>
         RunAsync(null, input, [Programs.Swarmctl, "-s", _cluster.Skep.Socket, "stack", "run", .. arguments]);
 
+    /// <summary>Runs <c>swarmctl stack run</c> with the output of a shell script as its input.</summary>
+    public Task<Said> PipeIntoRunAsync(string script, params string[] arguments) => RunAsync(
+        null, "", ["sh", "-c", $"({script}) | \"$@\"", "sh", Programs.Swarmctl, "-s", _cluster.Skep.Socket, "stack", "run", .. arguments]);
+
     public void Dispose() => Directory.Delete(_parent, recursive: true);
 
     private Task<Said> RunAsync(LanNode? on, string input, string[] command)

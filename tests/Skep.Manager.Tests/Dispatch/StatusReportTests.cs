@@ -43,8 +43,9 @@ public sealed class StatusReportTests
     public async Task An_earlier_agents_exit_with_0_is_a_failure_if_its_engine_was_down(string error, TaskState stored)
     {
         await using DispatchFixture f = await DispatchFixture.StartedAsync("n1");
+        TaskStatus running = new() { State = TaskState.Running, Err = error };
         await f.Store.UpdateAsync(tx =>
-            tx.Create(new SwarmTask { Id = "t", NodeId = "n1", Status = new() { State = TaskState.Running, Err = error } }));
+            tx.Create(new SwarmTask { Id = "t", NodeId = "n1", Spec = new() { Container = new() }, Status = running }));
 
         await f.ReportAsync("n1", await f.RegisterAsync("n1"), "t", TaskState.Complete);
 

@@ -98,6 +98,33 @@ public sealed class All_views_of_a_service
     }
 
     [Theory]
+    [InlineData(false, "--restart-condition any")]
+    [InlineData(true, "--force")]
+    public void Warn_about_an_exit_that_the_leader_has_found_uncertain(bool isJob, string advice)
+    {
+        var c = new RolloutCluster();
+        c.Manager.FateOf = static _ => Fate.CompletesAfter(1);
+        c.Stacks.Start(Shop.Of(Shop.Service("it").With(spec =>
+        {
+            spec.Task.Restart = Policy(Restart.OnFailure);
+            if (isJob)
+            {
+                spec.ReplicatedJob = new() { MaxConcurrent = 1, TotalCompletions = 1 };
+            }
+        })));
+        c.Run(10);
+        SwarmTask task = Assert.Single(c.Manager.Tasks(c.Stacks.Service("it")!.Id)).Clone();
+        Assert.DoesNotContain(c.Status.Problems, problem => problem.SubjectId == task.ServiceId);
+
+        task.Status.Message = TaskErrors.UncertainExit;
+        c.Manager.Write(tx => tx.Update(task));
+        c.Run(10);
+
+        Assert.Contains(advice, c.Status.Problems.Single(problem => problem.SubjectId == task.ServiceId).Fix, StringComparison.Ordinal);
+        Assert.Contains(c.Incidents, incident => incident.SubjectId == task.ServiceId && incident.EndedAt is null);
+    }
+
+    [Theory]
     [InlineData(Restart.None)]
     [InlineData(Restart.OnFailure)]
     public void Accept_a_changed_script_that_finishes_as_the_one_before(Restart condition)

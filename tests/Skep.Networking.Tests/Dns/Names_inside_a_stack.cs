@@ -31,13 +31,19 @@ public sealed class Names_inside_a_stack
         Assert.Equal(["10.0.1.4"], Resolve("staging_api"));
     }
 
-    [Fact]
-    public void Mean_a_service_rather_than_a_container_that_is_not_a_task()
+    [Theory]
+    [InlineData("edge", "10.0.1.4", false)]
+    [InlineData("back", "10.0.2.4", false)]
+    [InlineData("back", "10.0.2.4", true)]
+    public void Mean_a_container_that_is_not_a_task_only_if_nothing_else_has_them(string network, string address, bool isHostname)
     {
         EndpointEntry container = Replica("edge", "", 0, ["10.0.1.7"]).With(static entry => entry.Task.Aliases.Add("api"));
-        Put(InStack("edge", "staging", "api", "10.0.1.4"), container);
+        EndpointEntry owner = isHostname ? Host(network, "staging_web", "api", address) : InStack(network, "staging", "api", address);
+        Put(owner, container);
+        Assert.Equal([address], Resolve("api"));
 
-        Assert.Equal(["10.0.1.4"], Resolve("api"));
+        _index.Remove(owner);
+        Assert.Equal(["10.0.1.7"], Resolve("api"));
     }
 
     [Fact]

@@ -3,21 +3,25 @@ import { useRef } from "preact/hooks";
 import { call } from "../api/client";
 import { fail } from "../api/errors";
 import { useWatch } from "../api/watch";
+import { announce } from "../frame/Announcement";
 import { goTo } from "../frame/route";
 import { Page } from "../parts/Layout";
 import { Pending } from "../parts/State";
 import { changeService } from "../services/change";
-import { pinImage } from "../services/pin";
+import { type Pinned, pinImage } from "../services/pin";
 import { labelsOf } from "../text/pairs";
 import { useRights } from "../users/permissions";
 import { Editor, serviceDrafts } from "./Editor";
 import { AUTOSCALE_LABEL, blankSpec, differences } from "./spec";
 
+const WARNING_MS = 20_000;
+
 export function NewServicePage() {
   const initial = blankSpec(labelsOf(useRights().neededLabels("OPERATOR")));
   async function create(edited: ServiceSpec) {
-    const { spec } = await pinImage(call, edited);
+    const { spec, warning } = await pinImage(call, edited);
     goTo("services", (await call("Control/CreateService", { spec })).service?.id);
+    if (warning) announce(warning, WARNING_MS);
   }
   return (
     <Page title="New service">
@@ -39,7 +43,7 @@ export function EditServicePage({ id }: { id: string }) {
 
   async function update(edited: ServiceSpec) {
     const keepsImage = edited.task?.container?.image === stored?.task?.container?.image;
-    const spec = keepsImage ? edited : (await pinImage(call, edited)).spec;
+    const { spec, warning }: Pinned = keepsImage ? { spec: edited } : await pinImage(call, edited);
     await changeService(id, (present) => {
       const changed = differences(
         present.annotations?.labels?.[AUTOSCALE_LABEL] ? { ...present, replicated: stored?.replicated } : present,
@@ -50,6 +54,7 @@ export function EditServicePage({ id }: { id: string }) {
         : spec;
     });
     goTo("services", id);
+    if (warning) announce(warning, WARNING_MS);
   }
   return (
     <Page title={`Edit ${stored.annotations?.name ?? id}`}>

@@ -5,10 +5,10 @@ const announcement = new Cell("");
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 /** Confirms briefly what was done. */
-export function announce(text: string): void {
+export function announce(text: string, shownMs = SHOWN_MS): void {
   announcement.set(text);
   clearTimeout(timer);
-  timer = setTimeout(() => announcement.set(""), SHOWN_MS);
+  timer = setTimeout(() => announcement.set(""), shownMs);
 }
 
 export function Announcement() {

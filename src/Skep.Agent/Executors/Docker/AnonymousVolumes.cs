@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Docker.DotNet.Models;
 using Skep.Specs;
@@ -21,6 +22,10 @@ internal sealed class AnonymousVolumes(ContainerInspectResponse container, Engin
         .Where(mount => !Requested.Any(requested => requested.Target?.TrimEnd('/') == mount.Destination))
         .Take(ImageVolumes.MaxPerService);
 
+    // The engine has the year 1 for a container that it has not started.
+    private DateTimeOffset? StartedAt =>
+        DateTimeOffset.TryParse(container.State?.StartedAt, CultureInfo.InvariantCulture, out DateTimeOffset at) && at.Year > 1 ? at : null;
+
     /// <summary>Call it just before the container starts. Without the mark, the engine's time of the start counts.</summary>
     public async Task MarkStartAsync(CancellationToken ct)
     {
@@ -31,16 +36,23 @@ internal sealed class AnonymousVolumes(ContainerInspectResponse container, Engin
     }
 
     /// <summary>The volumes that only the image declares.</summary>
-    /// <param name="startedAt">Null if the container has not been started.</param>
-    public async Task<List<ImageVolume>> InspectAsync(DateTimeOffset? startedAt, CancellationToken ct)
+    public async Task<List<ImageVolume>> InspectAsync(CancellationToken ct)
     {
         List<ImageVolume> volumes = [];
         foreach (MountPoint mount in OfImage)
         {
-            bool isWritten = startedAt is { } start && await IsWrittenAsync(mount, start, ct);
+            bool isWritten = StartedAt is { } start && await IsWrittenAsync(mount, start, ct);
             volumes.Add(new() { Name = mount.Name, Path = mount.Destination, IsWritten = isWritten });
         }
         return volumes;
+    }
+
+    /// <summary>The names of those that the container has written. The caller keeps them, so each is logged.</summary>
+    public async Task<List<string>> FindUnreportedAsync(CancellationToken ct)
+    {
+        List<ImageVolume> written = (await InspectAsync(ct)).FindAll(static volume => volume.IsWritten);
+        written.ForEach(volume => DockerLog.VolumeLeft(services.Logger, volume.Name, container.Name.TrimStart('/'), volume.Path));
+        return written.ConvertAll(static volume => volume.Name);
     }
 
     /// <summary>Removes the container with its volumes, except those that the cluster keeps.</summary>

@@ -1,18 +1,11 @@
-using System.Net;
 using Skep.V1;
 
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>The standard streams of a container's own process.</summary>
-/// <param name="path">Of the container, in the engine's API.</param>
 internal sealed class ContainerAttachment(
-    HijackedStream stream, string path, bool hasTerminal, ContainerWatch watch, EngineServices services) : IExecProcess
+    HijackedStream stream, bool hasTerminal, RunRequests requests, PartialInput partial, ContainerWatch watch) : IExecProcess
 {
-    private const int KillAttempts = 12;
-
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
-
     private volatile bool _hasPartialInput;
 
     public TerminalSize? Size { get; set; }
@@ -40,6 +33,7 @@ internal sealed class ContainerAttachment(
     public Task WriteAsync(ReadOnlyMemory<byte> input, CancellationToken ct)
     {
         _hasPartialInput = true;
+        partial.Begin(stream);
         return stream.WriteAsync(input, ct).AsTask();
     }
 
@@ -51,6 +45,7 @@ internal sealed class ContainerAttachment(
         if (!hasTerminal)
         {
             stream.EndWriting();
+            partial.End();
         }
 
         return Task.CompletedTask;
@@ -63,10 +58,11 @@ internal sealed class ContainerAttachment(
     }
 
     public Task ApplySizeAsync(CancellationToken ct) => hasTerminal && Size is { Columns: > 0, Rows: > 0 } size
-        ? PostIfRunningAsync(FormattableString.Invariant($"resize?h={size.Rows}&w={size.Columns}"), ct)
+        ? requests.PostIfRunningAsync(FormattableString.Invariant($"resize?h={size.Rows}&w={size.Columns}"), ct)
         : Task.CompletedTask;
 
-    public Task SignalAsync(string signal, CancellationToken ct) => PostIfRunningAsync($"kill?signal={Uri.EscapeDataString(signal)}", ct);
+    public Task SignalAsync(string signal, CancellationToken ct) =>
+        requests.PostIfRunningAsync($"kill?signal={Uri.EscapeDataString(signal)}", ct);
 
     /// <summary>
     /// A lost client does not interrupt a migration. But a process is killed if it would wait at its terminal for ever, or take a part of
@@ -75,37 +71,7 @@ internal sealed class ContainerAttachment(
     public async ValueTask DisposeAsync()
     {
         // Closing the stream ends the input, so it stays open while the engine does not respond.
-        for (int attempt = 0; (hasTerminal || _hasPartialInput) && attempt < KillAttempts; attempt++)
-        {
-            if (await PostIfRunningAsync("kill?signal=SIGKILL", CancellationToken.None))
-            {
-                break;
-            }
-
-            await Task.Delay(RetryInterval, services.Options.Time);
-        }
-
+        await (hasTerminal || _hasPartialInput ? partial.KillAsync() : Task.CompletedTask);
         await stream.DisposeAsync();
-    }
-
-    // Returns false if the request may not have reached the container.
-    private async Task<bool> PostIfRunningAsync(string action, CancellationToken ct)
-    {
-        try
-        {
-            await services.Engine.PostAsync($"{path}/{action}", RequestTimeout, ct);
-            return true;
-        }
-        catch (EngineException e) when (e.StatusCode is HttpStatusCode.Conflict or HttpStatusCode.NotFound)
-        {
-            // It has not started yet, or has exited.
-            return true;
-        }
-        catch (Exception e) when (e is EngineException or TaskTemporaryException)
-        {
-            // The output and the exit code must still be read.
-            DockerLog.RunRequestFailed(services.Logger, action, e.Message);
-            return false;
-        }
     }
 }

@@ -22,6 +22,9 @@ internal sealed class ContainerCreation(
     /// <summary>The task's volumes as of its last update, which may have added some of its image.</summary>
     public IReadOnlyList<string> MountedVolumes { private get; set; } = NamedVolumes.MountedBy(task);
 
+    /// <summary>Whether no leader knows what the task has written to the volumes of its image.</summary>
+    public bool KeepsWrittenVolumes { private get; set; }
+
     /// <summary>Returns the task's container, which it creates unless it exists.</summary>
     public async Task<ContainerInspectResponse> ProvideAsync(CreateContainerParameters request, CancellationToken ct)
     {
@@ -57,7 +60,9 @@ internal sealed class ContainerCreation(
         {
             if ((await watch.InspectAsync(ct)).Container is { } container)
             {
-                await new AnonymousVolumes(container, services).RemoveContainerAsync(force: true, MountedVolumes, ct);
+                var volumes = new AnonymousVolumes(container, services);
+                List<string> unreported = KeepsWrittenVolumes ? await volumes.FindUnreportedAsync(ct) : [];
+                await volumes.RemoveContainerAsync(force: true, [.. MountedVolumes, .. unreported], ct);
             }
         }
         catch (EngineException e) when (e.StatusCode == HttpStatusCode.NotFound)

@@ -3,12 +3,13 @@ using Skep.V1;
 namespace Skep.Agent.Executors.Docker;
 
 /// <summary>Holds back the container of a one-off task until its client has attached, so that none of its output is lost.</summary>
-internal sealed class ContainerRun(string name, ContainerWatch watch, EngineServices services)
+internal sealed class ContainerRun(RunRequests requests, string taskId, ContainerWatch watch, EngineServices services)
 {
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromMinutes(1);
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<ContainerAttachment> _attached = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly PartialInput _input = new(taskId, requests, services);
     private int _clients;
 
     /// <summary>Call it when nothing else is left to do before the start.</summary>
@@ -29,6 +30,9 @@ internal sealed class ContainerRun(string name, ContainerWatch watch, EngineServ
     /// <summary>A terminal can be given its size only now.</summary>
     public async Task NoteStartAsync(CancellationToken ct) => await (await _attached.Task).ApplySizeAsync(ct);
 
+    /// <summary>Kills a command whose input has broken off with an earlier run of the daemon.</summary>
+    public Task KillIfInterruptedAsync() => _attached.Task.IsCompleted || !_input.IsMarked ? Task.CompletedTask : _input.KillAsync();
+
     /// <exception cref="TaskRejectedException">Another client was first, or the engine has refused.</exception>
     public async Task<IExecProcess> AttachAsync(TerminalSize? size, bool hasTerminal, CancellationToken ct)
     {
@@ -38,11 +42,16 @@ internal sealed class ContainerRun(string name, ContainerWatch watch, EngineServ
         }
 
         await _ready.Task.WaitAsync(ct);
-        string path = $"/containers/{Uri.EscapeDataString(name)}";
+        string path = $"{requests.Path}/attach?stream=1&stdin=1&stdout=1&stderr=1";
         try
         {
-            HijackedStream stream = await services.Engine.TakeOverAsync($"{path}/attach?stream=1&stdin=1&stdout=1&stderr=1", null, ct);
-            var attachment = new ContainerAttachment(stream, path, hasTerminal, watch, services) { Size = size };
+            HijackedStream stream = await services.Engine.TakeOverAsync(path, null, ct);
+            var attachment = new ContainerAttachment(stream, hasTerminal, requests, _input, watch) { Size = size };
+            if (hasTerminal)
+            {
+                _input.Begin(stream);
+            }
+
             _attached.SetResult(attachment);
             return attachment;
         }

@@ -53,7 +53,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         _stop = new ContainerStop(_name, task.Id, _watch, services) { Grace = GraceOf(task) };
         _process = new ContainerProcess(_watch, _stop, dependencies.Network);
         _sharedNetwork = SharedNetwork.Of(task, services);
-        _run = SkepLabels.Of(task)[SkepLabels.Run] is null ? null : new ContainerRun(_name, _watch, services);
+        _run = SkepLabels.Of(task)[SkepLabels.Run] is null ? null : new ContainerRun(new(_name, services), task.Id, _watch, services);
         services.Images.Hold(this, task.ServiceId, ImageReference.InEngine(task.Spec.Container.Image));
     }
 
@@ -184,6 +184,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
 
     public async Task WaitAsync(CancellationToken ct)
     {
+        await (_run?.KillIfInterruptedAsync() ?? Task.CompletedTask);
         while (true)
         {
             Inspection inspection = await _process.InspectAsync(ct);
@@ -260,6 +261,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         await _creation.RemoveAsync(ct);
         _services.StopMarks.Remove(_task.Id);
         _services.UnhealthyMarks.Remove(_task.Id);
+        _services.InputMarks.Remove(_task.Id);
         _services.Files.Remove(_task.Id);
         _services.Resolvers.Remove(_task.Id);
     }
@@ -269,17 +271,10 @@ internal sealed class DockerController : IController, IReachableController, IExe
     public async Task<ContainerStatus?> GetContainerStatusAsync(CancellationToken ct) =>
         (await _watch.RecentAsync(ct)).Container is { } container ? StatusOf(container) : null;
 
-    public async Task<List<ImageVolume>> FindImageVolumesAsync(CancellationToken ct)
-    {
-        Inspection inspection = await _watch.RecentAsync(ct);
-        if (inspection.Container is not { } container)
-        {
-            return [];
-        }
-        DateTimeOffset? startedAt =
-            inspection.WasStarted ? DateTimeOffset.Parse(container.State!.StartedAt, CultureInfo.InvariantCulture) : null;
-        return await new AnonymousVolumes(container, _services).InspectAsync(startedAt, ct);
-    }
+    public async Task<List<ImageVolume>> FindImageVolumesAsync(CancellationToken ct) =>
+        (await _watch.RecentAsync(ct)).Container is { } container ? await new AnonymousVolumes(container, _services).InspectAsync(ct) : [];
+
+    public void KeepWrittenImageVolumes() => _creation.KeepsWrittenVolumes = true;
 
     public Task CheckRuntimeAsync(CancellationToken ct) => _watch.InspectAsync(ct);
 

@@ -41,6 +41,7 @@ public sealed class DockerExecutor : IExecutor
             new TaskFiles(Path.Combine(options.StateDirectory, "worker", "files"), logger),
             new StopMarks(Path.Combine(options.StateDirectory, "worker", "stopping")),
             new StopMarks(Path.Combine(options.StateDirectory, "worker", "unhealthy")),
+            new StopMarks(Path.Combine(options.StateDirectory, "worker", "input")),
             new EngineOverlays(engine, options.StateDirectory, logger),
             new ResolverFiles(Path.Combine(options.StateDirectory, "worker", "resolvers")),
             logger);
@@ -133,6 +134,7 @@ public sealed class DockerExecutor : IExecutor
         _services.Files.RemoveUnknown(IsKnown);
         _services.StopMarks.RemoveUnknown(IsKnown);
         _services.UnhealthyMarks.RemoveUnknown(IsKnown);
+        _services.InputMarks.RemoveUnknown(IsKnown);
         _services.Resolvers.RemoveUnknown(IsKnown);
         await RemoveUnusedNetworksAsync(ct);
         _begun = null;
@@ -196,7 +198,10 @@ public sealed class DockerExecutor : IExecutor
             // The node may have been restarted during the task's grace period.
             TimeSpan grace = inspected.Config?.StopTimeout ?? ContainerStop.DefaultGrace;
             await new ContainerStop(container.ID, taskId, watch, _services) { Grace = grace }.StopAsync(ct);
-            await new AnonymousVolumes(inspected, _services).RemoveContainerAsync(force: true, mounted: [], ct);
+
+            // Its task is unknown, so no leader can say whether its data matters.
+            var volumes = new AnonymousVolumes(inspected, _services);
+            await volumes.RemoveContainerAsync(force: true, await volumes.FindUnreportedAsync(ct), ct);
             DockerLog.OrphanRemoved(_logger, container.Names?.FirstOrDefault() ?? container.ID);
         }
         catch (EngineException e) when (e.StatusCode == HttpStatusCode.NotFound)

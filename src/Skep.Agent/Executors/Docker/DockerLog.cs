@@ -51,4 +51,7 @@ internal static partial class DockerLog
 
     [LoggerMessage(8935, LogLevel.Debug, "cannot read {Volume}, so its data is not checked: {Reason}")]
     public static partial void VolumeNotRead(ILogger logger, string volume, string reason);
+
+    [LoggerMessage(8939, LogLevel.Warning, "volume {Volume} stays in the engine with what the removed {Container} has written to {Path}")]
+    public static partial void VolumeLeft(ILogger logger, string volume, string container, string path);
 }

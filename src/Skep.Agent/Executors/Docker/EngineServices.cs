@@ -15,6 +15,7 @@ internal sealed record EngineServices(
     TaskFiles Files,
     StopMarks StopMarks,
     StopMarks UnhealthyMarks,
+    StopMarks InputMarks,
     EngineOverlays Overlays,
     ResolverFiles Resolvers,
     ILogger Logger)

@@ -15,7 +15,7 @@ internal sealed class StopMarks(string directory)
         try
         {
             Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            File.WriteAllText(Path.Combine(directory, taskId), at.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture));
+            File.WriteAllText(PathOf(taskId), at.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -26,18 +26,20 @@ internal sealed class StopMarks(string directory)
     /// <summary>When the container was asked to stop; null if it was not.</summary>
     public DateTimeOffset? Of(string taskId)
     {
-        string path = Path.Combine(directory, taskId);
+        string path = PathOf(taskId);
         return File.Exists(path) && long.TryParse(File.ReadAllText(path), NumberStyles.None, CultureInfo.InvariantCulture, out long ms)
             && ms < 1L << 47
             ? DateTimeOffset.FromUnixTimeMilliseconds(ms)
             : null;
     }
 
+    public string PathOf(string taskId) => Path.Combine(directory, taskId);
+
     public void Remove(string taskId)
     {
         if (Directory.Exists(directory))
         {
-            File.Delete(Path.Combine(directory, taskId));
+            File.Delete(PathOf(taskId));
         }
     }
 

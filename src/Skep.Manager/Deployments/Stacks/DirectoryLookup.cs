@@ -149,8 +149,7 @@ internal sealed class DirectoryLookup(ClusterStore store, FindDirectories search
     }
 
     // The choice between binding and copying is permanent, so it must not depend on an engine that is restarting.
-    private bool HasHadEngine(Node node) =>
-        NodeTraits.HasEngine(node.Description) || store.Read(view => StoredVolumes.Inventories.Find(view, node.Id)) is not null;
+    private bool HasHadEngine(Node node) => store.Read(view => StoredVolumes.HasHadEngine(view, node));
 
     // A client in a container may share the node's kernel and network, and have other files.
     private async Task<Node?> FindClientAsync(FindDirectoriesRequest request, IStoreLists all, CancellationToken ct)

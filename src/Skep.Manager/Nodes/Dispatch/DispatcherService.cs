@@ -42,7 +42,8 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
 
     public override async Task<UpdateTaskStatusResponse> UpdateTaskStatus(UpdateTaskStatusRequest request, ServerCallContext context)
     {
-        string nodeId = dispatcher.SessionOf(Caller(context).NodeId, request.SessionId).NodeId;
+        NodeSession session = dispatcher.SessionOf(Caller(context).NodeId, request.SessionId);
+        string nodeId = session.NodeId;
         if (request.Updates.Count > MaxUpdates)
         {
             throw Invalid($"{request.Updates.Count} statuses in one request exceed the maximum of {MaxUpdates}; split the request");
@@ -62,9 +63,10 @@ public sealed partial class DispatcherService(NodeDispatcher dispatcher, Func<Se
         List<UpdateTaskStatusRequest.Types.TaskStatusUpdate> accepted = dispatcher.Store.Read(view =>
             request.Updates.Where(u => u.Status is not null && view.Get<SwarmTask>(u.TaskId) is { } task && Owns(task, nodeId)).ToList());
         DateTimeOffset now = dispatcher.Clock.GetUtcNow();
+        var from = new Reporter(nodeId, ConnectedAt: now - (dispatcher.Now - session.BeganAt));
         await dispatcher.WriteAsync(
             [.. accepted.Select(
-                u => (Action<WriteTransaction>)(tx => StatusChanges.Observe(tx, u.TaskId, nodeId, u.Status, dispatcher.NodeId, now)))],
+                u => (Action<WriteTransaction>)(tx => StatusChanges.Observe(tx, u.TaskId, from, u.Status, dispatcher.NodeId, now)))],
             context.CancellationToken);
         return new();
     }

@@ -22,6 +22,9 @@ internal sealed record ServiceDigest(Service Service, RowState State, TaskCounts
     /// <summary>How many of its tasks have ever failed or were rejected.</summary>
     public ulong Failures { get; init; }
 
+    /// <summary>A task that counts as finished, although it may have been stopped with its engine; usually null.</summary>
+    public SwarmTask? UncertainExit { get; init; }
+
     /// <summary>The state of a scheduled job; null for other services.</summary>
     public JobSchedule? Schedule { get; init; }
 

@@ -73,6 +73,8 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
             IsDown = health.IsDown,
             Failures = cluster.FailuresOf(service)?.Total ?? 0,
             Schedule = cluster.ScheduleOf(service),
+            UncertainExit =
+                health.View.Slots.FirstOrDefault(static slot => slot.IsDone && TaskErrors.IsUncertainExit(slot.Task.Status))?.Task,
         };
     }
 
@@ -87,17 +89,27 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     /// <inheritdoc cref="Headline.Of"/>
     public string HeadlineOf(ServiceDigest service, Reason? reason) => Headline.Of(service, reason, cluster);
 
+    /// <summary>For a task that has exited with 0 on a node that reports a stop in the same way.</summary>
+    public Reason OfUncertainExit(Service service, SwarmTask task)
+    {
+        string name = service.Spec.Annotations.Name;
+        string node = cluster.NodeOf(task) is { } known ? NodeNames.Of(known) : task.NodeId;
+        return new()
+        {
+            Summary = $"node {node} cannot tell whether a task has finished, or was stopped with its engine or machine",
+            Mend = service.Spec.IsJob()
+                ? $"See swarmctl service logs {name}. To run it again: swarmctl service update {name} --force"
+                : $"For a server: swarmctl service update {name} --restart-condition any. If it has finished, scale it to 0, or run it "
+                    + "on a node with Skep 0.4 or later",
+        };
+    }
+
     private IEnumerable<Reason> UncertainExits(Service service) =>
         from slot in cluster.HealthOf(service).View.Slots
-        where !service.Spec.IsJob() && slot.Task.Observed() == TaskState.Complete && slot.State != SlotState.Restarting
-        let node = cluster.NodeOf(slot.Task)
-        where !ProgressView.TellsWhyItEnded(slot.Task, node)
-        select new Reason
-        {
-            Summary = $"node {NodeNames.Of(node!)} cannot tell whether a task has finished, or was stopped with its engine or machine",
-            Mend = $"For a server: swarmctl service update {service.Spec.Annotations.Name} --restart-condition any. Otherwise, run it on "
-                + "a node with Skep 0.4 or later",
-        };
+        where slot.Task.Observed() == TaskState.Complete && slot.State != SlotState.Restarting
+        where TaskErrors.IsUncertainExit(slot.Task.Status)
+            || (!service.Spec.IsJob() && !ProgressView.TellsWhyItEnded(slot.Task, cluster.NodeOf(slot.Task)))
+        select OfUncertainExit(service, slot.Task);
 
     private IEnumerable<Reason> UnservedUses(Service service) => SkepLabels.Of(service) is { Used.Count: > 0 } labels
         ? UsesRules.Unserved(labels, cluster.Nodes).Select(static u => new Reason { Summary = u.Problem, Mend = $"Run {u.Fix}" })

@@ -23,11 +23,15 @@ internal static class ServiceProblems
     // An automatic rollback may be over between two looks.
     private static readonly TimeSpan RollbackNotice = TimeSpan.FromSeconds(30);
 
+    // A job's result stays until its next run, so nothing else would end the problem of one that has finished after all.
+    private static readonly TimeSpan UncertainJobNotice = TimeSpan.FromHours(24);
+
     public static IEnumerable<Problem> Find(ClusterDigest digest)
     {
         WhySnapshot cluster = digest.Snapshot();
         return digest.Services(static _ => true).OrderBy(static service => service.Rank)
-            .Select(service => OfRollback(service, cluster) ?? OfState(service, cluster)).OfType<Problem>();
+            .Select(service => OfRollback(service, cluster) ?? OfState(service, cluster) ?? OfUncertainExit(service, cluster))
+            .OfType<Problem>();
     }
 
     private static Problem? OfState(ServiceDigest service, WhySnapshot cluster)
@@ -103,6 +107,20 @@ internal static class ServiceProblems
         string summary = $"Revision {failed.Number} was rolled back: {UpdateMessages.CauseIn(failed.Message)}";
         return new(ProblemKinds.Service, service.Id, ProblemSeverity.Warning, TimeSpan.Zero, () =>
             Text(service, summary, "Correct the change, and deploy it again."));
+    }
+
+    private static Problem? OfUncertainExit(ServiceDigest digest, WhySnapshot cluster)
+    {
+        if (digest.UncertainExit is not { } task
+            || (digest.Service.Spec.IsJob() && cluster.Now - TaskTimes.ReportedAt(task) > UncertainJobNotice))
+        {
+            return null;
+        }
+        return new(ProblemKinds.Service, digest.Service.Id, ProblemSeverity.Warning, TimeSpan.Zero, () =>
+        {
+            Reason reason = new ServiceExplainer(cluster).OfUncertainExit(digest.Service, task);
+            return Text(digest.Service, $"It has exited, and {reason.Summary}", reason.Mend);
+        });
     }
 
     private static ProblemText Describe(ServiceDigest service, WhySnapshot cluster)

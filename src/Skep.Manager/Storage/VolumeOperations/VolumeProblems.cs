@@ -1,4 +1,6 @@
+using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Pins;
 using Skep.Manager.Problems;
 using Skep.Store;
@@ -19,7 +21,11 @@ internal static class VolumeProblems
     public static List<Problem> Find(IStoreView view, DateTimeOffset now)
     {
         List<BackupSchedule> schedules = BackupSchedules.WithGaps(view);
-        return [.. OfFaults(view), .. OfHolds(view), .. OfBackups(schedules, now), .. OfFailedOperations(view, schedules, now)];
+        return
+        [
+            .. OfFaults(view), .. OfLostTasks(view), .. OfHolds(view), .. OfBackups(schedules, now),
+            .. OfFailedOperations(view, schedules, now),
+        ];
     }
 
     /// <summary>The error of a backup is only in the detail, because it may quote the output of a dump command.</summary>
@@ -50,6 +56,26 @@ internal static class VolumeProblems
             $"No task starts, and backups pause, because {found.Fault.Summary}",
             found.Fault.Advice,
             $"{found.Fault.Summary}. {found.Fault.Advice}"));
+
+    // While the node is down it has an incident of its own, and most such volumes are never written.
+    private static IEnumerable<Problem> OfLostTasks(IStoreView view) =>
+        from stored in ServiceData.Stored.All(view)
+        where stored.Value.DeclaredPaths.Count + stored.Value.OtherVolumes.Count > 0
+        let service = view.Get<Service>(stored.Key)
+        where service is not null
+        let notes = new DataNotes(view, service)
+        let found = notes.OtherVolumes().FirstOrDefault()
+        let reason = found ?? notes.UnreportedWrites().FirstOrDefault()
+        where reason is not null
+        let name = service.Spec.Annotations.Name
+        select new Problem(ProblemKinds.Volume, service.Id, ProblemSeverity.Warning, found is null ? null : FaultDelay, () => new(
+            name,
+            $"The service {(found is null ? "may lack" : "lacks")} data that a task on a lost node has written",
+            $"See swarmctl service why {name}",
+            $"services/{service.Id}")
+        {
+            Detail = $"service {name}: {reason.Summary}. {reason.Mend}",
+        });
 
     // An operation that stops tasks has its own limit. After one that has blocked a volume, the services that wait have the incidents.
     private static IEnumerable<Problem> OfHolds(IStoreView view) =>

@@ -49,8 +49,10 @@ internal sealed class BindReview
         List<string> paths = PathsToSearch(view);
 
         // Its constraints may have changed with its node since the backup.
-        Func<Node, bool> mayHaveData = IsFirstAfterRestore(view) ? static node => NodeTraits.HasEngine(node.Description) : CanRunOn;
-        return (paths.Count == 0 ? [] : [.. view.List<Node>().Where(n => n.Id != _node.Id && mayHaveData(n))], paths);
+        bool ignoresConstraints = IsFirstAfterRestore(view);
+        IEnumerable<Node> others = view.List<Node>()
+            .Where(node => node.Id != _node.Id && StoredVolumes.HasHadEngine(view, node) && (ignoresConstraints || Fits(node)));
+        return (paths.Count == 0 ? [] : [.. others], paths);
     }
 
     /// <summary>Records the result, and adds to the instructions what the node has to do.</summary>
@@ -160,8 +162,8 @@ internal sealed class BindReview
             + $"To move the service instead: {move}";
     }
 
-    private bool CanRunOn(Node node) => node.Description?.Engine?.EngineVersion.Length > 0
-        && Feasibility.Fits(TaskRequirements.Of(_task), new NodeState(node), FeasibilityFilters.Constraints | FeasibilityFilters.Platform);
+    private bool Fits(Node node) =>
+        Feasibility.Fits(TaskRequirements.Of(_task), new NodeState(node), FeasibilityFilters.Constraints | FeasibilityFilters.Platform);
 
     private BindChoice ChoiceIn(IStoreView view)
     {
@@ -171,7 +173,7 @@ internal sealed class BindReview
             where nodeId is not null
             let shared = HostBinds.PathsOf(other.Spec.Task).Intersect(_local.Select(static source => source.Path)).ToList()
             let node = view.Get<Node>(nodeId)
-            where shared.Count > 0 && node is not null && CanRunOn(node)
+            where shared.Count > 0 && node is not null && StoredVolumes.HasHadEngine(view, node) && Fits(node)
             orderby nodeId != _node.Id
             select new BindSharer(node, shared);
         List<Node> rivals = [.. ServiceData.Of(view, _service).RivalNodeIds.Select(view.Get<Node>).OfType<Node>()];

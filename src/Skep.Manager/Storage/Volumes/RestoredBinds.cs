@@ -30,9 +30,14 @@ internal sealed class RestoredBinds(IStoreView view, Service service, Node here,
                     + $"To continue with the newer files: {BindAdvice.MoveTo(service.Spec, holder.Node.Id)}";
             }
         }
-        return search.Silent.Count == 0 ? null
-            : $"waiting, because the cluster was restored, and {UserText.List(search.Silent.Select(NodeNames.Of))} may have newer data. "
-                + $"Start or remove that node. {Stay}";
+        if (search.Silent.Count > 0)
+        {
+            return $"waiting, because the cluster was restored, and {UserText.List(search.Silent.Select(NodeNames.Of))} may have newer "
+                + $"data. Start that node and its engine, or remove it. {Stay}";
+        }
+        return search.Unchecked.Count == 0 ? null
+            : $"waiting, because the cluster was restored, and {UserText.List(search.Unchecked.Select(NodeNames.Of))} cannot be asked for "
+                + $"newer data. {Stay}. If the service has moved since the backup: {BindAdvice.MoveTo(service.Spec, "NODE_ID")}";
     }
 
     private bool IsNewer(BindSource other) => other is { HasData: true, ModifiedAt: not null }

@@ -43,7 +43,8 @@ internal sealed class DataNotes(IStoreView view, Service service)
 
     /// <summary>The data that a new task would not find.</summary>
     public IEnumerable<Reason> Risks() =>
-        UnkeptVolumes().Concat(HiddenVolumes()).Concat(OtherVolumes()).Concat(UnpinnedBinds()).Concat(SpreadReplicas());
+        UnkeptVolumes().Concat(HiddenVolumes()).Concat(UnreportedWrites()).Concat(OtherVolumes()).Concat(UnpinnedBinds())
+            .Concat(SpreadReplicas());
 
     /// <summary>Warnings about a node's tasks whose replacements on other nodes would start without their data.</summary>
     public static IEnumerable<string> OfDrain(IStoreView view, string nodeId)
@@ -57,6 +58,33 @@ internal sealed class DataNotes(IStoreView view, Service service)
             select $"service {notes.Name} would restart without its data: {risk.Summary}. {risk.Mend}";
         return warnings.Order(StringComparer.Ordinal).Take(MaxDrainWarnings);
     }
+
+    /// <summary>The volumes of the image to which a replaced task may have written after its node's last report.</summary>
+    public IEnumerable<Reason> UnreportedWrites() =>
+        from path in ServiceData.Of(view, service).DeclaredPaths
+        where HostBinds.HasOneWriter(service.Spec)
+        from task in view.TasksByService(service.Id)
+        where !task.IsWanted() && task.Observed() is TaskState.Starting or TaskState.Running && !ImageVolumes.MountsPath(task.Spec, path)
+        let node = view.Get<Node>(task.NodeId)
+        where node is not null && TaskFacts.IsUnreachable(node)
+        select new Reason
+        {
+            Summary = $"node {NodeNames.Of(node)} is down, and had reported no write to {UserText.Short(path)}, a volume of the image. "
+                + "If its task has written there since, the next one lacks that data",
+            Mend = $"Start that node, and any such data is kept. {IfCache}",
+        };
+
+    /// <summary>What lost tasks have written to the volumes of the image, while the service has continued without it.</summary>
+    public IEnumerable<Reason> OtherVolumes() =>
+        from other in ServiceData.Of(view, service).OtherVolumes
+        let copy = StoredVolumes.Find(view, other.Key)?.CopyFor(Name)
+        where copy is not null && service.Spec.Task.Container?.Mounts.Any(mount => mount.Source == other.Key) == false
+        select new Reason
+        {
+            Summary = $"another task has written to {UserText.Short(other.Value)} on node {copy.NodeName}, and the service does not use "
+                + $"that data: volume {other.Key}",
+            Mend = $"To use it instead, mount that volume by its name at that path. To delete it: swarmctl volume rm {other.Key}",
+        };
 
     private string BoundPaths() => UserText.List(HostBinds.PathsOf(service.Spec.Task).Select(static path => UserText.Short(path)));
 
@@ -86,17 +114,6 @@ internal sealed class DataNotes(IStoreView view, Service service)
         {
             Summary = $"its earlier data from {UserText.Short(kept.Path)} is in volume {kept.Name}, and another mount takes that path",
             Mend = "To take the data along, restore a backup of that volume into the new one. Then delete it with swarmctl volume rm",
-        };
-
-    private IEnumerable<Reason> OtherVolumes() =>
-        from other in ServiceData.Of(view, service).OtherVolumes
-        let copy = StoredVolumes.Find(view, other.Key)?.CopyFor(Name)
-        where copy is not null
-        select new Reason
-        {
-            Summary = $"another task has written to {UserText.Short(other.Value)} on node {copy.NodeName}, and the service does not use "
-                + $"that data: volume {other.Key}",
-            Mend = "To use it instead, restore a backup of that volume into the service's volume. Then delete it with swarmctl volume rm",
         };
 
     private IEnumerable<Reason> UnpinnedBinds()

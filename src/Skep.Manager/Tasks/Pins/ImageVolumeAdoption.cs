@@ -15,31 +15,31 @@ internal static class ImageVolumeAdoption
 {
     public static void Write(WriteTransaction tx, Node node, VolumeReport report, Timestamp now)
     {
-        if (tx.Get<SwarmTask>(report.TaskId) is not { Spec.Container: not null } task || task.NodeId != node.Id
-            || tx.Get<Service>(task.ServiceId) is not { } service)
+        SwarmTask? task = tx.Get<SwarmTask>(report.TaskId);
+        if (tx.Get<Service>(task?.ServiceId ?? report.ServiceId) is not { } service || SkepLabels.Of(service).HasPerNodeVolumes)
         {
             return;
         }
-        List<ImageVolume> written = [.. report.ImageVolumes.Where(volume => !ImageVolumes.MountsPath(task.Spec, volume.Path))];
-        if (written.Count == 0 || SkepLabels.Of(service).HasPerNodeVolumes)
+        if (task is null)
+        {
+            KeepOfDeletedTask(tx, service, node, report, now);
+            return;
+        }
+        if (task.Spec?.Container is null || task.NodeId != node.Id)
         {
             return;
         }
+        List<ImageVolume> added = [.. report.ImageVolumes.Where(volume => !ImageVolumes.MountsPath(task.Spec, volume.Path))];
+        List<ImageVolume> written = added.FindAll(static volume => volume.IsWritten);
         if (MayKeep(tx, service, task))
         {
+            NoteDeclared(tx, service, added);
             Keep(tx, service, task, node, written, now);
-            return;
         }
-        ServiceData.Change(tx, service, found =>
+        else if (written.Count > 0)
         {
-            if (!ImageReference.ShareRepository(found.Image, task.Spec.Container.Image))
-            {
-                found.Image = task.Spec.Container.Image;
-                found.UnkeptPaths.Clear();
-            }
-            IEnumerable<string> added = written.Select(static volume => volume.Path).Except(found.UnkeptPaths);
-            found.UnkeptPaths.Add([.. added.Take(ImageVolumes.MaxPerService - found.UnkeptPaths.Count)]);
-        });
+            NoteUnkept(tx, service, task, written);
+        }
     }
 
     /// <summary>Whether the service's only task has its volumes in another slot than the label says, as after scaling down.</summary>
@@ -96,6 +96,55 @@ internal static class ImageVolumeAdoption
         return !isSurplusReplica && !StartsFirst(service.Spec) && ServiceData.MayPin(view, service, SkepLabels.ImageVolumes);
     }
 
+    private static void NoteDeclared(WriteTransaction tx, Service service, List<ImageVolume> volumes) =>
+        ServiceData.Change(tx, service, found =>
+        {
+            List<string> paths = [.. found.DeclaredPaths.Union(volumes.Select(static volume => volume.Path))];
+            found.DeclaredPaths.Clear();
+            found.DeclaredPaths.Add(paths.TakeLast(ImageVolumes.MaxPerService));
+        });
+
+    // Nothing shows any more that the node has run the task, so the service never gets this data unless a person mounts it.
+    private static void KeepOfDeletedTask(WriteTransaction tx, Service service, Node node, VolumeReport report, Timestamp now)
+    {
+        IList<string> declared = ServiceData.Of(tx, service).DeclaredPaths;
+        foreach (ImageVolume volume in report.ImageVolumes.Where(volume => volume.IsWritten && declared.Contains(volume.Path)))
+        {
+            if (StoredVolumes.Find(tx, volume.Name) is null && TryNoteOther(tx, service, volume))
+            {
+                StoredVolumes.Put(tx, new StoredVolume { Name = volume.Name }.Tie(service.Spec.Annotations.Name, node, now));
+            }
+        }
+    }
+
+    private static bool TryNoteOther(WriteTransaction tx, Service service, ImageVolume volume)
+    {
+        ServiceData.Change(tx, service, found =>
+        {
+            List<string> removed = [.. found.OtherVolumes.Keys.Where(name => StoredVolumes.Find(tx, name) is null)];
+            removed.ForEach(name => found.OtherVolumes.Remove(name));
+            if (found.OtherVolumes.Count < ImageVolumes.MaxPerService)
+            {
+                found.OtherVolumes[volume.Name] = volume.Path;
+            }
+        });
+        return ServiceData.Of(tx, service).OtherVolumes.ContainsKey(volume.Name);
+    }
+
+    private static void NoteUnkept(WriteTransaction tx, Service service, SwarmTask task, List<ImageVolume> written)
+    {
+        ServiceData.Change(tx, service, found =>
+        {
+            if (!ImageReference.ShareRepository(found.Image, task.Spec.Container.Image))
+            {
+                found.Image = task.Spec.Container.Image;
+                found.UnkeptPaths.Clear();
+            }
+            IEnumerable<string> added = written.Select(static volume => volume.Path).Except(found.UnkeptPaths);
+            found.UnkeptPaths.Add([.. added.Take(ImageVolumes.MaxPerService - found.UnkeptPaths.Count)]);
+        });
+    }
+
     // Their node then marks them as superseded, so a restored cluster does not return to them.
     private static void Release(WriteTransaction tx, Service service, List<KeptVolume> replaced, Timestamp now)
     {
@@ -130,9 +179,9 @@ internal static class ImageVolumeAdoption
             {
                 kept.Add(new(task.Slot, volume.Name, volume.Path));
             }
-            else if (ServiceData.Of(tx, service).OtherVolumes.Count < ImageVolumes.MaxPerService)
+            else
             {
-                ServiceData.Change(tx, service, found => found.OtherVolumes[volume.Name] = volume.Path);
+                _ = TryNoteOther(tx, service, volume);
             }
         }
         if (kept.Count == known)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Tests.Stacks;
@@ -52,8 +53,11 @@ public sealed class A_bound_directory : AgentCluster
         Assert.Empty(Containers);
     });
 
-    [Fact]
-    public Task A_cluster_that_is_restored_from_before_its_move_does_not_return_to_the_old_copy() => RunAsync(() =>
+    [Theory]
+    [InlineData("responds", "has newer files on {0} than on {1}.*skep.bind-node={0}")]
+    [InlineData("has a stopped engine", "{0} may have newer data. Start that node and its engine")]
+    [InlineData("cannot be asked", "{0} cannot be asked for newer data.*skep.bind-node=NODE_ID")]
+    public Task A_cluster_that_is_restored_from_before_its_move_does_not_return_to_the_old_copy(string newNode, string advice) => RunAsync(() =>
     {
         Deploy(_file.WithBind);
         string home = NodeOfTask("uploads"), target = Nodes.First(node => node != home);
@@ -65,9 +69,12 @@ public sealed class A_bound_directory : AgentCluster
         RunUntilWritten(StormStack.FilesPath);
 
         RestoreStore(backup);
+        CannotBeAsked.Add(newNode == "cannot be asked" ? target : "");
+        Cluster.Change(target, node => node.Description.Engine.EngineVersion = newNode == "has a stopped engine" ? "" : "28.0.0");
         Run(10);
 
-        Assert.Matches($"has newer files on {target} than on {home}.*skep.bind-node={target}", AdviceFor("uploads"));
+        Assert.Matches(string.Format(CultureInfo.InvariantCulture, advice, target, home), AdviceFor("uploads"));
+        Cluster.Change(target, static node => node.Description.Engine.EngineVersion = "28.0.0");
         Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = target);
         RunUntilWritten(StormStack.FilesPath);
     });

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Tests.Stacks;
+using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -29,7 +30,14 @@ public sealed class A_volume_of_the_image : AgentCluster
         Cluster.Set(lost, NodeStatus.Types.State.Down);
 
         RunUntil(() => Containers.Any());
+        Assert.Matches($"node {lost} is down, and had reported no write to {Cache}", AdviceFor("cache"));
+        Assert.Equal("The service may lack data that a task on a lost node has written", Assert.Single(ProblemsOfData()));
+
+        Cluster.Set(lost, NodeStatus.Types.State.Ready);
+        Agents[lost].Connect();
+        Run(20);
         Assert.DoesNotContain(Cache, AdviceFor("cache"), StringComparison.Ordinal);
+        Assert.Empty(ProblemsOfData());
     });
 
     [Fact]
@@ -215,25 +223,45 @@ public sealed class A_volume_of_the_image : AgentCluster
         Assert.Contains("stays on node", AdviceFor("cache"), StringComparison.Ordinal);
     });
 
-    [Fact]
-    public Task A_write_that_a_lost_node_could_not_report_is_named_when_it_returns() => RunAsync(() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_write_that_a_lost_node_could_not_report_is_kept_and_named_when_it_returns(bool isTaskDeleted) => RunAsync(() =>
     {
         SavesAtStop = true;
         Deploy(_file.Cache);
-        string lost = NodeOfTask("cache");
+        (string lost, string task) = (NodeOfTask("cache"), Cluster.Running(IdOf("cache"))[0].Id);
+        string volume = Assert.Single(Assert.Single(Containers).Mounts).Volume;
         Agents[lost].Disconnect();
-        Disks.Data[(lost, Assert.Single(Assert.Single(Containers).Mounts).Volume)] = 1;
+        Disks.Data[(lost, volume)] = 1;
         Agents[lost].Engine.KillAll();
         Cluster.Set(lost, NodeStatus.Types.State.Down);
         RunUntil(() => Containers.Any());
         Change("cache", static spec => spec.Task.ForceUpdate++);
         RunUntil(() => ImageVolumes.Of(Cluster.Service(IdOf("cache")).Spec).Count > 0);
+        if (isTaskDeleted)
+        {
+            Cluster.Write(tx => tx.Remove<SwarmTask>(task));
+        }
 
         Cluster.Set(lost, NodeStatus.Types.State.Ready);
         Agents[lost].Connect();
         Run(20);
 
         Assert.Contains($"another task has written to {Cache} on node {lost}", AdviceFor("cache"), StringComparison.Ordinal);
+        Assert.Equal("The service lacks data that a task on a lost node has written", Assert.Single(ProblemsOfData()));
+
+        SavesAtStop = false;
+        Change("cache", static spec => spec.Replicated.Replicas = 0);
+        RunUntil(() => !Containers.Any());
+        Acknowledged[Cache] = 1;
+        Change("cache", spec =>
+        {
+            spec.Replicated.Replicas = 1;
+            spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Volume, Source = volume, Target = Cache });
+        });
+        RunUntilWritten(Cache);
+        Assert.Empty(ProblemsOfData());
     });
 
     [Fact]
@@ -270,4 +298,7 @@ public sealed class A_volume_of_the_image : AgentCluster
         Assert.Empty(Finish(backup));
         Assert.Contains($"lacks the files in {Cache}", Assert.Single(Ended(backup)!.Warnings), StringComparison.Ordinal);
     });
+
+    private List<string> ProblemsOfData() =>
+        Cluster.Store.Read(view => VolumeProblems.Find(view, Cluster.Now).ConvertAll(static problem => problem.Show().Summary));
 }

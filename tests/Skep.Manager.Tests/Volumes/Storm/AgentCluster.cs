@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Manager.Control;
 using Skep.Manager.Volumes;
 using Skep.V1;
@@ -24,6 +25,9 @@ public abstract class AgentCluster : CheckedCluster
 
     /// <summary>Whether the image <c>cache</c> writes only when it stops, as Redis can.</summary>
     protected bool SavesAtStop { get; set; }
+
+    /// <summary>The nodes that do not tell the leader about their directories, as Docker Engine workers.</summary>
+    protected HashSet<string> CannotBeAsked { get; } = [];
 
     private protected IEnumerable<SimulatedContainer> Containers => Agents.Values.SelectMany(static agent => agent.Engine.Running);
 
@@ -89,11 +93,12 @@ public abstract class AgentCluster : CheckedCluster
 
     private protected override BindSearch FindDirectories(List<Node> nodes, IEnumerable<string> paths)
     {
+        List<Node> asked = nodes.FindAll(node => !CannotBeAsked.Contains(node.Id));
+        List<Node> silent = asked.FindAll(node => !Agents[node.Id].IsConnected || !NodeTraits.HasEngine(node.Description));
         IEnumerable<BindHolder> found =
-            from node in nodes
-            where Agents[node.Id].IsConnected
+            from node in asked.Except(silent)
             select new BindHolder(node, [.. paths.Select(Agents[node.Id].Engine.InspectPath)]);
-        return new([.. found], Silent: nodes.FindAll(node => !Agents[node.Id].IsConnected), Unchecked: []);
+        return new([.. found], silent, Unchecked: [.. nodes.Except(asked)]);
     }
 
     protected override void Write()

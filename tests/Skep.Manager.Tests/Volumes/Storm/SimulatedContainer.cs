@@ -18,6 +18,7 @@ internal sealed class SimulatedContainer(SimulatedEngine engine, SwarmTask task)
     private readonly TaskCompletionSource<int> _exit = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile SwarmTask? _updated;
     private string? _anonymous;
+    private volatile bool _keepsWritten;
     private bool _hasStarted;
 
     /// <summary>What it mounts: each volume or directory by its path in the container.</summary>
@@ -83,7 +84,7 @@ internal sealed class SimulatedContainer(SimulatedEngine engine, SwarmTask task)
         await engine.Thread.RunAsync(() =>
         {
             engine.Containers.Remove(task.Id);
-            if (_anonymous is not null && !engine.Disks.Identities.ContainsKey((engine.Node, _anonymous))
+            if (_anonymous is not null && !_keepsWritten && !engine.Disks.Identities.ContainsKey((engine.Node, _anonymous))
                 && !NamedVolumes.MountedBy(_updated ?? task).Contains(_anonymous))
             {
                 engine.Disks.Data.Remove((engine.Node, _anonymous));
@@ -95,6 +96,8 @@ internal sealed class SimulatedContainer(SimulatedEngine engine, SwarmTask task)
         _anonymous is null || engine.Planted == PlantedFault.ImageVolumesIgnored
             ? []
             : [new() { Name = _anonymous, Path = ImagePath, IsWritten = engine.Disks.Inspect(engine.Node, _anonymous).HasData }]);
+
+    public void KeepWrittenImageVolumes() => _keepsWritten = true;
 
     public Task<ContainerStatus?> GetContainerStatusAsync(CancellationToken ct) => Task.FromResult<ContainerStatus?>(null);
 

@@ -132,7 +132,7 @@ internal sealed class StormAgent : IAsyncDisposable
         }
 
         void Observe(WriteTransaction tx, KeyValuePair<string, TaskStatus> report) =>
-            StatusChanges.Observe(tx, report.Key, Engine.Node, report.Value, "leader", Engine.Time.GetUtcNow());
+            StatusChanges.Observe(tx, report.Key, new(Engine.Node, default), report.Value, "leader", Engine.Time.GetUtcNow());
     }
 
     private sealed class VolumeCalls(Func<VolumeReport, Task<VolumeInstructions>> report) : CallInvoker

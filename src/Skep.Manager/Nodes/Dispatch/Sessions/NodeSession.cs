@@ -8,13 +8,16 @@ namespace Skep.Manager.Dispatch.Sessions;
     "Design",
     "CA1001",
     Justification = "The source has no timer and its token outlives the session in the streams that end; the collector frees it.")]
-internal sealed class NodeSession(string nodeId, string id)
+internal sealed class NodeSession(string nodeId, string id, TimeSpan beganAt)
 {
     private readonly CancellationTokenSource _ended = new();
 
     public string NodeId => nodeId;
 
     public string Id => id;
+
+    /// <summary>By the dispatcher's clock; zero for a session of the previous leader.</summary>
+    public TimeSpan BeganAt => beganAt;
 
     /// <summary>How many heartbeats this leader has received in the session.</summary>
     public long Heartbeats { get; set; }

@@ -72,7 +72,7 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
         lock (_gate)
         {
             return sessionId.Length is > 0 and <= MaxIdChars && IsResumable(nodeId) && _resumable.Remove(nodeId)
-                && _sessions.TryAdd(nodeId, new(nodeId, sessionId));
+                && _sessions.TryAdd(nodeId, new(nodeId, sessionId, beganAt: TimeSpan.Zero));
         }
     }
 
@@ -142,7 +142,7 @@ internal sealed class NodeSessions(DispatcherOptions options, Random random)
     /// <summary>Starts a session and ends the previous one of the node.</summary>
     public NodeSession Begin(string nodeId, string sessionId, TimeSpan now)
     {
-        var session = new NodeSession(nodeId, sessionId);
+        var session = new NodeSession(nodeId, sessionId, now);
         NodeSession? older;
         lock (_gate)
         {

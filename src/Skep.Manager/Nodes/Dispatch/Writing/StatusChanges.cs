@@ -1,11 +1,13 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
-using Skep.Specs;
 using Skep.Store;
 using TaskStatus = Docker.Swarmkit.V1.TaskStatus;
 
 namespace Skep.Manager.Dispatch.Writing;
+
+/// <summary>The node that reports a status, and the start of its session.</summary>
+internal readonly record struct Reporter(string NodeId, DateTimeOffset ConnectedAt);
 
 /// <summary>
 /// The changes that the dispatcher makes to tasks and nodes. Each reads the current object first, so it can safely be repeated.
@@ -17,25 +19,23 @@ internal static class StatusChanges
 
     /// <summary>Stores an agent's status report, unless the task has a later state already: observed states never go back.</summary>
     /// <returns>Whether anything was changed.</returns>
-    public static bool Observe(WriteTransaction tx, string taskId, string nodeId, TaskStatus status, string appliedBy, DateTimeOffset now)
+    public static bool Observe(WriteTransaction tx, string taskId, Reporter from, TaskStatus status, string appliedBy, DateTimeOffset now)
     {
-        if (tx.Get<SwarmTask>(taskId) is not { } task || task.NodeId != nodeId)
+        if (tx.Get<SwarmTask>(taskId) is not { } task || task.NodeId != from.NodeId)
         {
             return false;
         }
         TaskStatus current = task.Status ?? new();
-        if (status.State < current.State || SameReport(current, status))
+        bool repeatsUncertainExit = status.State == TaskState.Complete && TaskErrors.IsUncertainExit(current);
+        if (status.State < current.State || SameReport(current, status) || repeatsUncertainExit)
         {
             return false;
         }
         // The copy shares its lists with the original, because a report only changes the status.
         SwarmTask changed = task.SharingCopy();
-        changed.Status = status.Clone();
-        if (WasStoppedWithEngine(tx, task, status))
-        {
-            changed.Status.State = TaskState.Failed;
-            changed.Status.Err = "the container has ended while its engine was down, and has probably been stopped with it";
-        }
+        changed.Status = status.State == TaskState.Complete && tx.Get<Node>(task.NodeId) is { } node
+            ? UncertainExits.Judge(task, status, node, from.ConnectedAt, now)
+            : status.Clone();
         changed.Status.AppliedBy = appliedBy;
         changed.Status.AppliedAt = Timestamp.FromDateTimeOffset(now);
         tx.Update(changed);
@@ -120,9 +120,4 @@ internal static class StatusChanges
         && Equals(current.Timestamp, report.Timestamp)
         && Equals(current.Container, report.Container)
         && Equals(current.PortStatus, report.PortStatus);
-
-    // Later agents find that out themselves.
-    private static bool WasStoppedWithEngine(WriteTransaction tx, SwarmTask task, TaskStatus reported) =>
-        reported.State == TaskState.Complete && task.Status is { State: TaskState.Running } last
-        && TaskErrors.IsEngineUnresponsive(last.Err) && tx.Get<Node>(task.NodeId)?.Supports(Feature.StopDetection) == false;
 }

@@ -7,7 +7,9 @@ namespace Skep.Linux;
 public static partial class SocketHolder
 {
     private const string Shell = "/bin/sh";
-    private const string Script = """while [ -e "$1" ]; do sleep 1 </dev/null; done""";
+
+    // Once its parent is gone, it discards what arrives, or the peer would block in a write.
+    private const string Script = """while [ -e "$1" ]; do kill -0 $PPID 2>/dev/null || cat >/dev/null 2>&1; sleep 1 </dev/null; done""";
 
     private const short NewSession = 0x80; // POSIX_SPAWN_SETSID
     private const int Interrupted = 4; // EINTR

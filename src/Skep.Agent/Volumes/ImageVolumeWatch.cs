@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Docker.Swarmkit.V1;
 using Skep.Agent.Executors;
 using Skep.Linux;
@@ -17,6 +18,8 @@ internal sealed class ImageVolumeWatch(IImageVolumeController controller, Volume
     private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(30);
 
+    // The written volumes that a leader has seen.
+    private ImmutableHashSet<string> _reported = [];
     private bool _hasNone;
 
     /// <summary>
@@ -45,7 +48,7 @@ internal sealed class ImageVolumeWatch(IImageVolumeController controller, Volume
             int written = all?.Count(static volume => volume.IsWritten) ?? -1;
             if (written > reported)
             {
-                ReportResult result = await reports.TryReportImageVolumesAsync(current(), all!, ct);
+                ReportResult result = await TryReportAsync(current(), all!, ct);
                 (reported, attempts) = result.IsDelivered ? (written, 1) : (reported, attempts + 1);
             }
             if (reported == all?.Count)
@@ -65,7 +68,7 @@ internal sealed class ImageVolumeWatch(IImageVolumeController controller, Volume
     {
         (List<ImageVolume>? all, string? failure) = await TryFindAsync(ct);
         List<ImageVolume> written = all?.FindAll(volume => volume.IsWritten && !ImageVolumes.MountsPath(task.Spec, volume.Path)) ?? [];
-        return written.Count > 0 ? (await reports.TryReportImageVolumesAsync(task, written, ct)).Failure : failure;
+        return written.Count > 0 ? (await TryReportAsync(task, written, ct)).Failure : failure;
     }
 
     /// <summary>
@@ -83,6 +86,17 @@ internal sealed class ImageVolumeWatch(IImageVolumeController controller, Volume
             await Task.Delay(MinInterval, time, ct);
         }
         controller.KeepWrittenImageVolumes();
+    }
+
+    private async Task<ReportResult> TryReportAsync(SwarmTask task, List<ImageVolume> volumes, CancellationToken ct)
+    {
+        volumes.ForEach(volume => volume.WasReported = _reported.Contains(volume.Name));
+        ReportResult result = await reports.TryReportImageVolumesAsync(task, volumes, ct);
+        if (result.IsDelivered)
+        {
+            _reported = _reported.Union(volumes.Where(static volume => volume.IsWritten).Select(static volume => volume.Name));
+        }
+        return result;
     }
 
     private async Task<(List<ImageVolume>? Volumes, string? Failure)> TryFindAsync(CancellationToken ct)

@@ -46,7 +46,7 @@ public sealed record RestoredCluster(
                 givenUp++;
             }
         }
-        RestoredVolumes.Reset(store, isClone: false, now);
+        RestoredVolumes.Reset(store, isClone: false, dropped, now);
         int kept = store.Nodes.Count;
         AddManager(content, cluster, nodeId, index, now);
         return new RestoredCluster(content, cluster, root, nodeId, dropped, kept, givenUp);
@@ -72,7 +72,7 @@ public sealed record RestoredCluster(
         int givenUp = store.Tasks.Count(LostManagers.IsActive);
         store.Nodes.Clear();
         suspendSideEffects(store);
-        RestoredVolumes.Reset(store, isClone: true, time.GetUtcNow());
+        RestoredVolumes.Reset(store, isClone: true, formerManagers: [], time.GetUtcNow());
         cluster.Id = Ids.New();
         cluster.BlacklistedCertificates.Clear();
         cluster.RootCa = new RootCA

@@ -1,7 +1,9 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Scheduling;
 using Skep.V1;
 
 namespace Skep.Manager.Recovery;
@@ -10,8 +12,10 @@ namespace Skep.Manager.Recovery;
 internal static class RestoredVolumes
 {
     /// <param name="isClone">Whether the original cluster may still use the repositories.</param>
-    public static void Reset(StoreSnapshot store, bool isClone, DateTimeOffset now)
+    /// <param name="formerManagers">The nodes that the restore has removed from a cluster that continues.</param>
+    public static void Reset(StoreSnapshot store, bool isClone, IEnumerable<Node> formerManagers, DateTimeOffset now)
     {
+        List<string> withEngine = [.. formerManagers.Where(static node => NodeTraits.HasEngine(node.Description)).Select(NodeNames.Of)];
         HashSet<string> nodes = [.. store.Nodes.Select(static node => node.Id)];
         List<Resource> kept =
         [
@@ -27,7 +31,10 @@ internal static class RestoredVolumes
             }
             else if (ServiceData.Stored.Read(resource) is (_, StoredServiceData found))
             {
-                resource.Payload.Value = new StoredServiceData(found) { RestoredAt = now.ToTimestamp() }.ToByteString();
+                var restored = new StoredServiceData(found) { RestoredAt = now.ToTimestamp() };
+                restored.FormerManagers.Clear();
+                restored.FormerManagers.Add(withEngine);
+                resource.Payload.Value = restored.ToByteString();
             }
             else if (StoredVolumes.Kind.Read(resource) is (_, StoredVolume volume))
             {

@@ -84,7 +84,7 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
             }
             plan.Warnings.Add(ServiceWarnings.OfInactiveLabels(admitted));
             plan.Warnings.Add(SameDataWarnings.Of(_tx, present.Service?.Spec, admitted));
-            plan.Warnings.Add(store.Read(_ => new DataNotes(_tx, admitted).Risks().ToList())
+            plan.Warnings.Add(store.Read(_ => new DataNotes(_tx, admitted).Risks(now).ToList())
                 .Select(static risk => new SpecProblem { Field = "task.container.mounts", Message = $"{risk.Summary}. {risk.Mend}" }));
             AdoptFoundVolumes(admitted);
             var trial = FitTrial.Of(store, present, spec, now, _tx);

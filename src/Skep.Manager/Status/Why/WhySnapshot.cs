@@ -68,7 +68,7 @@ internal sealed class WhySnapshot(
     public List<Reason> DataNotesOf(Service service) => store.Read(view =>
     {
         var notes = new DataNotes(view, service);
-        return notes.Risks().Concat(notes.Pins()).ToList();
+        return notes.Risks(Now).Concat(notes.Pins()).ToList();
     });
 
     /// <summary>The operation on a volume that keeps a task from starting, or null.</summary>

@@ -23,7 +23,7 @@ internal static class VolumeProblems
         List<BackupSchedule> schedules = BackupSchedules.WithGaps(view);
         return
         [
-            .. OfFaults(view), .. OfLostTasks(view), .. OfHolds(view), .. OfBackups(schedules, now),
+            .. OfFaults(view), .. OfLostTasks(view, now), .. OfHolds(view), .. OfBackups(schedules, now),
             .. OfFailedOperations(view, schedules, now),
         ];
     }
@@ -58,19 +58,19 @@ internal static class VolumeProblems
             $"{found.Fault.Summary}. {found.Fault.Advice}"));
 
     // While the node is down it has an incident of its own, and most such volumes are never written.
-    private static IEnumerable<Problem> OfLostTasks(IStoreView view) =>
+    private static IEnumerable<Problem> OfLostTasks(IStoreView view, DateTimeOffset now) =>
         from stored in ServiceData.Stored.All(view)
         where stored.Value.DeclaredPaths.Count + stored.Value.OtherVolumes.Count > 0
         let service = view.Get<Service>(stored.Key)
         where service is not null
         let notes = new DataNotes(view, service)
         let found = notes.OtherVolumes().FirstOrDefault()
-        let reason = found ?? notes.UnreportedWrites().FirstOrDefault()
+        let reason = found ?? notes.PossibleWrites(now).FirstOrDefault()
         where reason is not null
         let name = service.Spec.Annotations.Name
         select new Problem(ProblemKinds.Volume, service.Id, ProblemSeverity.Warning, found is null ? null : FaultDelay, () => new(
             name,
-            $"The service {(found is null ? "may lack" : "lacks")} data that a task on a lost node has written",
+            $"The service {(found is null ? "may lack" : "lacks")} data that an earlier task has written",
             $"See swarmctl service why {name}",
             $"services/{service.Id}")
         {

@@ -35,9 +35,21 @@ internal sealed class RestoredBinds(IStoreView view, Service service, Node here,
             return $"waiting, because the cluster was restored, and {UserText.List(search.Silent.Select(NodeNames.Of))} may have newer "
                 + $"data. Start that node and its engine, or remove it. {Stay}";
         }
+        if (AbsentManagers() is [_, ..] absent)
+        {
+            return $"waiting, because the cluster was restored, and the former managers may have newer data: {UserText.List(absent)}. "
+                + $"Join them again, and they are asked. {Stay}";
+        }
         return search.Unchecked.Count == 0 ? null
             : $"waiting, because the cluster was restored, and {UserText.List(search.Unchecked.Select(NodeNames.Of))} cannot be asked for "
                 + $"newer data. {Stay}. If the service has moved since the backup: {BindAdvice.MoveTo(service.Spec, "NODE_ID")}";
+    }
+
+    // A machine joins again as a new node, so only its name tells.
+    private List<string> AbsentManagers()
+    {
+        IEnumerable<string> present = view.List<Node>().Where(node => StoredVolumes.HasHadEngine(view, node)).Select(NodeNames.Of);
+        return [.. ServiceData.Of(view, service).FormerManagers.Except(present)];
     }
 
     private bool IsNewer(BindSource other) => other is { HasData: true, ModifiedAt: not null }

@@ -14,6 +14,9 @@ internal sealed class DataNotes(IStoreView view, Service service)
 {
     private const int MaxDrainWarnings = 20;
 
+    // As long as for a node that stays down.
+    private static readonly TimeSpan RemovalShownFor = TimeSpan.FromHours(24);
+
     private string Name => service.Spec.Annotations.Name;
 
     private string Update => $"swarmctl service update {Name}";
@@ -42,8 +45,8 @@ internal sealed class DataNotes(IStoreView view, Service service)
     }
 
     /// <summary>The data that a new task would not find.</summary>
-    public IEnumerable<Reason> Risks() =>
-        UnkeptVolumes().Concat(HiddenVolumes()).Concat(UnreportedWrites()).Concat(OtherVolumes()).Concat(UnpinnedBinds())
+    public IEnumerable<Reason> Risks(DateTimeOffset now) =>
+        UnkeptVolumes().Concat(HiddenVolumes()).Concat(PossibleWrites(now)).Concat(OtherVolumes()).Concat(UnpinnedBinds())
             .Concat(SpreadReplicas());
 
     /// <summary>Warnings about a node's tasks whose replacements on other nodes would start without their data.</summary>
@@ -60,19 +63,7 @@ internal sealed class DataNotes(IStoreView view, Service service)
     }
 
     /// <summary>The volumes of the image to which a replaced task may have written after its node's last report.</summary>
-    public IEnumerable<Reason> UnreportedWrites() =>
-        from path in ServiceData.Of(view, service).DeclaredPaths
-        where HostBinds.HasOneWriter(service.Spec)
-        from task in view.TasksByService(service.Id)
-        where !task.IsWanted() && task.Observed() is TaskState.Starting or TaskState.Running && !ImageVolumes.MountsPath(task.Spec, path)
-        let node = view.Get<Node>(task.NodeId)
-        where node is not null && TaskFacts.IsUnreachable(node)
-        select new Reason
-        {
-            Summary = $"node {NodeNames.Of(node)} is down, and had reported no write to {UserText.Short(path)}, a volume of the image. "
-                + "If its task has written there since, the next one lacks that data",
-            Mend = $"Start that node, and any such data is kept. {IfCache}",
-        };
+    public IEnumerable<Reason> PossibleWrites(DateTimeOffset now) => WritesOnDownNodes().Concat(WritesOnRemovedNode(now));
 
     /// <summary>What lost tasks have written to the volumes of the image, while the service has continued without it.</summary>
     public IEnumerable<Reason> OtherVolumes() =>
@@ -85,6 +76,34 @@ internal sealed class DataNotes(IStoreView view, Service service)
                 + $"that data: volume {other.Key}",
             Mend = $"To use it instead, mount that volume by its name at that path. To delete it: swarmctl volume rm {other.Key}",
         };
+
+    private IEnumerable<Reason> WritesOnDownNodes() =>
+        from id in ServiceData.Of(view, service).WatchedTaskIds
+        let task = view.Get<SwarmTask>(id)
+        where task is not null && !task.IsWanted() && !SkepLabels.Of(service).HasPerNodeVolumes
+        let node = view.Get<Node>(task.NodeId)
+        where node is not null && TaskFacts.IsUnreachable(node)
+        from path in UnreportedWrites.PathsOf(view, task)
+        select new Reason
+        {
+            Summary = $"node {NodeNames.Of(node)} is down, and had reported no write to {UserText.Short(path)}, a volume of the image. "
+                + "If its task has written there since, the next one lacks that data",
+            Mend = $"Start that node, and any such data is kept. {IfCache}",
+        };
+
+    private IEnumerable<Reason> WritesOnRemovedNode(DateTimeOffset now)
+    {
+        if (ServiceData.Of(view, service).RemovedWriter is { } removed && now - removed.RemovedAt.ToDateTimeOffset() < RemovalShownFor
+            && !SkepLabels.Of(service).HasPerNodeVolumes)
+        {
+            yield return new()
+            {
+                Summary = $"node {removed.NodeName} was removed, and had reported no write to {UserText.Short(removed.Path)}, a volume of "
+                    + "the image. If its task has written there since, the next one lacks that data",
+                Mend = $"Look for the task's container on that machine: docker ps --all --filter name={Name}. {IfCache}",
+            };
+        }
+    }
 
     private string BoundPaths() => UserText.List(HostBinds.PathsOf(service.Spec.Task).Select(static path => UserText.Short(path)));
 

@@ -16,13 +16,20 @@ internal static class ImageVolumeAdoption
     public static void Write(WriteTransaction tx, Node node, VolumeReport report, Timestamp now)
     {
         SwarmTask? task = tx.Get<SwarmTask>(report.TaskId);
-        if (tx.Get<Service>(task?.ServiceId ?? report.ServiceId) is not { } service || SkepLabels.Of(service).HasPerNodeVolumes)
+        if (tx.Get<Service>(task?.ServiceId ?? report.ServiceId) is not { } service)
+        {
+            UnreportedWrites.KeepOfRemovedService(tx, node, report, now);
+            return;
+        }
+        if (SkepLabels.Of(service).HasPerNodeVolumes)
         {
             return;
         }
         if (task is null)
         {
-            KeepOfDeletedTask(tx, service, node, report, now);
+            IList<string> declared = ServiceData.Of(tx, service).DeclaredPaths;
+            IEnumerable<ImageVolume> expected = report.ImageVolumes.Where(volume => volume.IsWritten && declared.Contains(volume.Path));
+            UnreportedWrites.KeepAside(tx, service, node, expected, now);
             return;
         }
         if (task.Spec?.Container is null || task.NodeId != node.Id)
@@ -33,8 +40,12 @@ internal static class ImageVolumeAdoption
         List<ImageVolume> written = added.FindAll(static volume => volume.IsWritten);
         if (MayKeep(tx, service, task))
         {
-            NoteDeclared(tx, service, added);
+            UnreportedWrites.Watch(tx, service, task, added);
             Keep(tx, service, task, node, written, now);
+        }
+        else if (!task.IsWanted() && UnreportedWrites.IsWatched(tx, task))
+        {
+            UnreportedWrites.KeepAside(tx, service, node, written, now);
         }
         else if (written.Count > 0)
         {
@@ -96,45 +107,11 @@ internal static class ImageVolumeAdoption
         return !isSurplusReplica && !StartsFirst(service.Spec) && ServiceData.MayPin(view, service, SkepLabels.ImageVolumes);
     }
 
-    private static void NoteDeclared(WriteTransaction tx, Service service, List<ImageVolume> volumes) =>
-        ServiceData.Change(tx, service, found =>
-        {
-            List<string> paths = [.. found.DeclaredPaths.Union(volumes.Select(static volume => volume.Path))];
-            found.DeclaredPaths.Clear();
-            found.DeclaredPaths.Add(paths.TakeLast(ImageVolumes.MaxPerService));
-        });
-
-    // Nothing shows any more that the node has run the task, so the service never gets this data unless a person mounts it.
-    private static void KeepOfDeletedTask(WriteTransaction tx, Service service, Node node, VolumeReport report, Timestamp now)
-    {
-        IList<string> declared = ServiceData.Of(tx, service).DeclaredPaths;
-        foreach (ImageVolume volume in report.ImageVolumes.Where(volume => volume.IsWritten && declared.Contains(volume.Path)))
-        {
-            if (StoredVolumes.Find(tx, volume.Name) is null && TryNoteOther(tx, service, volume))
-            {
-                StoredVolumes.Put(tx, new StoredVolume { Name = volume.Name }.Tie(service.Spec.Annotations.Name, node, now));
-            }
-        }
-    }
-
-    private static bool TryNoteOther(WriteTransaction tx, Service service, ImageVolume volume)
-    {
-        ServiceData.Change(tx, service, found =>
-        {
-            List<string> removed = [.. found.OtherVolumes.Keys.Where(name => StoredVolumes.Find(tx, name) is null)];
-            removed.ForEach(name => found.OtherVolumes.Remove(name));
-            if (found.OtherVolumes.Count < ImageVolumes.MaxPerService)
-            {
-                found.OtherVolumes[volume.Name] = volume.Path;
-            }
-        });
-        return ServiceData.Of(tx, service).OtherVolumes.ContainsKey(volume.Name);
-    }
-
     private static void NoteUnkept(WriteTransaction tx, Service service, SwarmTask task, List<ImageVolume> written)
     {
         ServiceData.Change(tx, service, found =>
         {
+            found.WatchedTaskIds.Remove(task.Id);
             if (!ImageReference.ShareRepository(found.Image, task.Spec.Container.Image))
             {
                 found.Image = task.Spec.Container.Image;
@@ -181,7 +158,7 @@ internal static class ImageVolumeAdoption
             }
             else
             {
-                _ = TryNoteOther(tx, service, volume);
+                _ = UnreportedWrites.TryNoteOther(tx, service, volume);
             }
         }
         if (kept.Count == known)

@@ -155,10 +155,10 @@ public abstract class CheckedCluster : OperationCluster
         EndTasks(task => !running.Contains(task.Id));
     }
 
-    protected void RestoreStore(Snapshot backup)
+    protected void RestoreStore(Snapshot backup, params Node[] formerManagers)
     {
         Snapshot restored = backup.Clone();
-        RestoredVolumes.Reset(restored.Store, isClone: false, Cluster.Now);
+        RestoredVolumes.Reset(restored.Store, isClone: false, formerManagers, Cluster.Now);
         Cluster.Store.Restore(Cluster.Store.Version + 1, restored);
         ChangeLeader();
     }

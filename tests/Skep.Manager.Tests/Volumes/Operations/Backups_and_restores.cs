@@ -173,7 +173,7 @@ public sealed class Backups_and_restores : OperationCluster
         Move();
         StoreSnapshot backup = Cluster.Store.TakeSnapshot().Store.Clone();
 
-        RestoredVolumes.Reset(backup, isClone, Cluster.Now);
+        RestoredVolumes.Reset(backup, isClone, formerManagers: [], Cluster.Now);
 
         Assert.DoesNotContain(backup.Resources, static r => StoredVolumes.Operations.KeyOf(r) is not null);
         Assert.Equal(suspendedBecause, backup.Resources.Max(static r => StoredVolumes.Schedules.Read(r)?.Value.Schedule.SuspendedBecause));

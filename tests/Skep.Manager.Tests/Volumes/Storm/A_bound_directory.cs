@@ -80,6 +80,24 @@ public sealed class A_bound_directory : AgentCluster
     });
 
     [Fact]
+    public Task After_a_restore_it_waits_until_the_former_managers_have_joined_again() => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string other = Nodes.First(node => node != NodeOfTask("uploads"));
+        Snapshot backup = BackUpCluster();
+        Change("uploads", static spec => spec.Replicated.Replicas = 0);
+        RunUntil(() => !Containers.Any());
+
+        RestoreStore(backup, new Node { Description = new() { Hostname = "manager-2", Engine = new() { EngineVersion = "28.0.0" } } });
+        Run(10);
+
+        Assert.Empty(Containers);
+        Assert.Contains("the former managers may have newer data: manager-2. Join them", AdviceFor("uploads"), StringComparison.Ordinal);
+        Cluster.Change(other, static node => node.Description.Hostname = "manager-2");
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
     public Task A_bind_is_not_adopted_while_another_container_writes_to_it() => RunAsync(() =>
     {
         Disks.Data[("n3", StormStack.Directory)] = Acknowledged[StormStack.FilesPath] = 7;

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
+using Skep.Manager.Pins;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
@@ -31,7 +32,7 @@ public sealed class A_volume_of_the_image : AgentCluster
 
         RunUntil(() => Containers.Any());
         Assert.Matches($"node {lost} is down, and had reported no write to {Cache}", AdviceFor("cache"));
-        Assert.Equal("The service may lack data that a task on a lost node has written", Assert.Single(ProblemsOfData()));
+        Assert.Equal("The service may lack data that an earlier task has written", Assert.Single(ProblemsOfData()));
 
         Cluster.Set(lost, NodeStatus.Types.State.Ready);
         Agents[lost].Connect();
@@ -228,15 +229,8 @@ public sealed class A_volume_of_the_image : AgentCluster
     [InlineData(true)]
     public Task A_write_that_a_lost_node_could_not_report_is_kept_and_named_when_it_returns(bool isTaskDeleted) => RunAsync(() =>
     {
-        SavesAtStop = true;
-        Deploy(_file.Cache);
-        (string lost, string task) = (NodeOfTask("cache"), Cluster.Running(IdOf("cache"))[0].Id);
-        string volume = Assert.Single(Assert.Single(Containers).Mounts).Volume;
-        Agents[lost].Disconnect();
-        Disks.Data[(lost, volume)] = 1;
-        Agents[lost].Engine.KillAll();
-        Cluster.Set(lost, NodeStatus.Types.State.Down);
-        RunUntil(() => Containers.Any());
+        (string lost, string volume) = LoseNodeBeforeItsReport();
+        string task = Cluster.Tasks(IdOf("cache")).Single(task => task.NodeId == lost).Id;
         Change("cache", static spec => spec.Task.ForceUpdate++);
         RunUntil(() => ImageVolumes.Of(Cluster.Service(IdOf("cache")).Spec).Count > 0);
         if (isTaskDeleted)
@@ -249,7 +243,7 @@ public sealed class A_volume_of_the_image : AgentCluster
         Run(20);
 
         Assert.Contains($"another task has written to {Cache} on node {lost}", AdviceFor("cache"), StringComparison.Ordinal);
-        Assert.Equal("The service lacks data that a task on a lost node has written", Assert.Single(ProblemsOfData()));
+        Assert.Equal("The service lacks data that an earlier task has written", Assert.Single(ProblemsOfData()));
 
         SavesAtStop = false;
         Change("cache", static spec => spec.Replicated.Replicas = 0);
@@ -262,6 +256,53 @@ public sealed class A_volume_of_the_image : AgentCluster
         });
         RunUntilWritten(Cache);
         Assert.Empty(ProblemsOfData());
+    });
+
+    [Theory]
+    [InlineData("scaled up")]
+    [InlineData("changed to start first")]
+    [InlineData("removed")]
+    public Task A_write_that_a_lost_node_could_not_report_is_kept_although_the_service_was(string change) => RunAsync(() =>
+    {
+        (string lost, string volume) = LoseNodeBeforeItsReport();
+        if (change == "removed")
+        {
+            Cluster.Write(tx => tx.Remove<Service>(IdOf("cache")));
+        }
+        else
+        {
+            Change("cache", spec =>
+            {
+                spec.Replicated.Replicas = change == "scaled up" ? 2u : 1u;
+                spec.Update = new() { Order = change == "scaled up" ? UpdateOrder.StopFirst : UpdateOrder.StartFirst };
+            });
+            Assert.Equal("The service may lack data that an earlier task has written", Assert.Single(ProblemsOfData()));
+        }
+        Run(5);
+
+        Cluster.Set(lost, NodeStatus.Types.State.Ready);
+        Agents[lost].Connect();
+        Run(20);
+
+        Assert.Equal(1, Disks.Data[(lost, volume)]);
+        Assert.NotNull(Cluster.Store.Read(view => StoredVolumes.Find(view, volume)?.CopyOn(lost)));
+        Assert.Equal(change == "removed" ? [] : ["The service lacks data that an earlier task has written"], ProblemsOfData());
+    });
+
+    [Fact]
+    public Task The_warning_about_a_lost_node_outlasts_its_removal_by_a_day() => RunAsync(() =>
+    {
+        (string lost, _) = LoseNodeBeforeItsReport();
+
+        Cluster.Write(tx =>
+        {
+            _ = UnreportedWrites.NoteRemoval(tx, tx.Get<Node>(lost)!, Cluster.Now, maxServices: 1);
+            tx.Remove<Node>(lost);
+        });
+
+        Assert.Contains($"node {lost} was removed, and had reported no write to {Cache}", AdviceFor("cache"), StringComparison.Ordinal);
+        Assert.Equal("The service may lack data that an earlier task has written", Assert.Single(ProblemsOfData()));
+        Assert.Empty(Cluster.Store.Read(view => VolumeProblems.Find(view, Cluster.Now.AddHours(24))));
     });
 
     [Fact]
@@ -298,6 +339,19 @@ public sealed class A_volume_of_the_image : AgentCluster
         Assert.Empty(Finish(backup));
         Assert.Contains($"lacks the files in {Cache}", Assert.Single(Ended(backup)!.Warnings), StringComparison.Ordinal);
     });
+
+    private (string Node, string Volume) LoseNodeBeforeItsReport()
+    {
+        SavesAtStop = true;
+        Deploy(_file.Cache);
+        (string lost, string volume) = (NodeOfTask("cache"), Assert.Single(Assert.Single(Containers).Mounts).Volume);
+        Agents[lost].Disconnect();
+        Disks.Data[(lost, volume)] = 1;
+        Agents[lost].Engine.KillAll();
+        Cluster.Set(lost, NodeStatus.Types.State.Down);
+        RunUntil(() => Containers.Any());
+        return (lost, volume);
+    }
 
     private List<string> ProblemsOfData() =>
         Cluster.Store.Read(view => VolumeProblems.Find(view, Cluster.Now).ConvertAll(static problem => problem.Show().Summary));

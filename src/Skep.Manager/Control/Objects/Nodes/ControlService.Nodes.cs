@@ -4,6 +4,7 @@ using Skep.Api;
 using Skep.Manager.Certificates;
 using Skep.Manager.Orchestration;
 using Skep.Specs.Validation;
+using Skep.Manager.Pins;
 using Skep.Store;
 using Timestamp = Google.Protobuf.WellKnownTypes.Timestamp;
 
@@ -74,6 +75,7 @@ public sealed partial class ControlService
             throw Refusal.Invalid();
         }
         List<string> orphans = [];
+        int atOnce = 0;
         await WriteAsync(
             tx =>
             {
@@ -83,8 +85,10 @@ public sealed partial class ControlService
                     ?? throw new RpcException(new Status(StatusCode.Internal, "could not fetch cluster object"));
                 NodeBlacklist.Add(cluster, node, _time.GetUtcNow());
                 tx.Update(cluster);
+                int notes = UnreportedWrites.NoteRemoval(tx, node, _time.GetUtcNow(), maxServices: OrphansInOneTransaction);
+                atOnce = OrphansInOneTransaction - notes;
                 orphans = [.. tx.TasksByNode(node.Id).Where(IsLive).Select(t => t.Id)];
-                foreach (string id in orphans.Take(OrphansInOneTransaction))
+                foreach (string id in orphans.Take(atOnce))
                 {
                     Orphan(tx, id);
                 }
@@ -94,7 +98,7 @@ public sealed partial class ControlService
                 ClonedNodes.Forget(tx, node.Id);
             },
             context);
-        await _store.BatchAsync(orphans.Skip(OrphansInOneTransaction), Orphan);
+        await _store.BatchAsync(orphans.Skip(atOnce), Orphan);
         LogChange("node", request.NodeId, request.NodeId, "removed");
         return new RemoveNodeResponse();
     }

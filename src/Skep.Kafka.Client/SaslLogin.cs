@@ -19,6 +19,9 @@ public sealed class SaslLogin(string user, string password)
     /// <summary>The only mechanism to try; null for each in turn. Kafka closes the connection after one that fails.</summary>
     public string? Mechanism { get; init; }
 
+    /// <summary>Whether PLAIN may send the password on a connection without TLS.</summary>
+    public bool AllowsPlainWithoutTls { get; init; }
+
     /// <summary>Logs in on a connection.</summary>
     /// <param name="isEncrypted">Whether the connection uses TLS, which PLAIN requires.</param>
     /// <exception cref="KafkaException">The broker rejects the login.</exception>
@@ -48,7 +51,7 @@ public sealed class SaslLogin(string user, string password)
         {
             throw refusal;
         }
-        SaslHandshakeResponse? plain = isEncrypted && Mechanism is null or Plain && offered.Contains(Plain)
+        SaslHandshakeResponse? plain = (isEncrypted || AllowsPlainWithoutTls) && Mechanism is null or Plain && offered.Contains(Plain)
             ? await ChooseAsync(broker, Plain, ct) : null;
         if (plain is not { ErrorCode: 0 })
         {

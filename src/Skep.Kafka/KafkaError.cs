@@ -49,6 +49,7 @@ public static class KafkaError
     public const short InvalidTransactionTimeout = 50;
     public const short ConcurrentTransactions = 51;
     public const short TransactionalIdAuthorizationFailed = 53;
+    public const short SecurityDisabled = 54;
     public const short OperationNotAttempted = 55;
     public const short StorageError = 56;
     public const short SaslAuthenticationFailed = 58;
@@ -78,4 +79,10 @@ public static class KafkaError
     public const short UnacceptableCredential = 93;
     public const short UnknownTopicId = 100;
     public const short TransactionalIdNotFound = 105;
+    public const short FencedMemberEpoch = 110;
+    public const short UnreleasedInstanceId = 111;
+    public const short UnsupportedAssignor = 112;
+    public const short StaleMemberEpoch = 113;
+    public const short TransactionAbortable = 120;
+    public const short InvalidRegularExpression = 128;
 }

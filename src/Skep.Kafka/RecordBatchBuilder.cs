@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Text;
 using Skep.Linux;
 
 namespace Skep.Kafka;
@@ -17,7 +18,10 @@ public sealed class RecordBatchBuilder
     /// <param name="timestamp">Its time, in milliseconds since 1970.</param>
     /// <param name="key">Its key; null for none.</param>
     /// <param name="value">Its value; null for a deletion.</param>
-    public void Add(long timestamp, ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value)
+    public void Add(long timestamp, ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value) => Add(timestamp, key, value, []);
+
+    /// <summary>Adds a record with headers.</summary>
+    public void Add(long timestamp, ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value, IReadOnlyList<RecordHeader> headers)
     {
         _baseTimestamp = _count == 0 ? timestamp : _baseTimestamp;
         _maxTimestamp = _count == 0 ? timestamp : Math.Max(_maxTimestamp, timestamp);
@@ -27,7 +31,13 @@ public sealed class RecordBatchBuilder
         Varint(_record, _count++);
         Part(key);
         Part(value);
-        Varint(_record, 0);
+        Varint(_record, headers.Count);
+        for (int i = 0; i < headers.Count; i++)
+        {
+            Part(Encoding.UTF8.GetBytes(headers[i].Name));
+            Part(headers[i].Value is { } bytes ? bytes : default(ReadOnlyMemory<byte>?));
+        }
+
         Varint(_records, _record.WrittenCount);
         _records.Write(_record.WrittenSpan);
     }

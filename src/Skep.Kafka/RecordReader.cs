@@ -1,4 +1,9 @@
+using System.Text;
+
 namespace Skep.Kafka;
+
+/// <summary>A header of a record.</summary>
+public sealed record RecordHeader(string Name, byte[]? Value);
 
 /// <summary>A record of a batch. Its parts are views of the batch.</summary>
 public readonly ref struct KafkaRecord
@@ -20,6 +25,11 @@ public readonly ref struct KafkaRecord
 
     /// <summary>The number of its headers.</summary>
     public required int HeaderCount { get; init; }
+
+    internal ReadOnlySpan<byte> EncodedHeaders { get; init; }
+
+    /// <summary>Copies its headers.</summary>
+    public RecordHeader[] ReadHeaders() => RecordReader.Decode(EncodedHeaders, HeaderCount);
 }
 
 /// <summary>Goes through the records of a batch, uncompressed.</summary>
@@ -50,6 +60,7 @@ public ref struct RecordReader(ReadOnlySpan<byte> records)
         ReadOnlySpan<byte> key = Part(ref record, out bool hasKey);
         ReadOnlySpan<byte> value = Part(ref record, out bool hasValue);
         long headers = Varint(ref record);
+        ReadOnlySpan<byte> encodedHeaders = record;
         for (long i = 0; i < headers; i++)
         {
             Part(ref record, out bool hasName);
@@ -74,8 +85,22 @@ public ref struct RecordReader(ReadOnlySpan<byte> records)
             HasValue = hasValue,
             Value = value,
             HeaderCount = (int)headers,
+            EncodedHeaders = encodedHeaders,
         };
         return true;
+    }
+
+    internal static RecordHeader[] Decode(ReadOnlySpan<byte> encoded, int count)
+    {
+        RecordHeader[] headers = count == 0 ? [] : new RecordHeader[count];
+        for (int i = 0; i < count; i++)
+        {
+            string name = Encoding.UTF8.GetString(Part(ref encoded, out _));
+            ReadOnlySpan<byte> value = Part(ref encoded, out bool hasValue);
+            headers[i] = new(name, hasValue ? value.ToArray() : null);
+        }
+
+        return headers;
     }
 
     private static ReadOnlySpan<byte> Part(scoped ref ReadOnlySpan<byte> from, out bool isThere)

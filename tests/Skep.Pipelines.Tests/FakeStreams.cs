@@ -1,5 +1,6 @@
 using Skep.Kafka;
 using Skep.Kafka.Client;
+using Skep.Pipelines.Passing;
 using Skep.Pipelines.Running;
 
 namespace Skep.Pipelines.Tests;
@@ -100,6 +101,8 @@ internal sealed class FakeStreams
             }
             await CommitAsync(places, ct);
         }
+
+        public Task PassAsync(string topic, IReadOnlyList<PassedRecord> records, CancellationToken ct) => throw new NotSupportedException();
 
         public Task<IReadOnlyList<CommittedText>> CommittedAsync(CancellationToken ct) =>
             DoAsync<IReadOnlyList<CommittedText>>(() => [.. streams._committed.Values]);

@@ -41,6 +41,7 @@ public sealed class Pipelines_with_transactions
         private readonly Random _random;
         private readonly int _disorderSeconds;
         private readonly bool _hasLateRecords;
+        private readonly bool _hasCurrentRules;
         private PipelineDefinition _definition;
         private bool _isRough = true;
 
@@ -48,6 +49,7 @@ public sealed class Pipelines_with_transactions
         {
             (_random, _brokers) = (new Random(seed), new TransactionalStreams(_topics, fault));
             (_disorderSeconds, _hasLateRecords) = (seed % 2 * _random.Next(1, 13), seed % 4 < 2);
+            _hasCurrentRules = seed % 8 >= 4;
             _definition = Define("count, sum");
             _topics.Create("orders", Partitions);
         }
@@ -73,9 +75,14 @@ public sealed class Pipelines_with_transactions
             Check();
         }
 
-        private PipelineDefinition Define(string sketch) => Text.Definition(
-            $"source = orders\ntarget = out\nfield = price\nsketch = {sketch}\ngroup by = shop\nwindow = 5s\ngrace = 2s\ntime = at\n"
-            + $"disorder = {_disorderSeconds}s\ntasks = {_random.Next(1, Partitions + 1)}");
+        private PipelineDefinition Define(string sketch)
+        {
+            PipelineDefinition definition = Text.Definition(
+                $"source = orders\ntarget = out\nfield = price\nsketch = {sketch}\ngroup by = shop\nwindow = 5s\ngrace = 2s\ntime = at\n"
+                + $"disorder = {_disorderSeconds}s\ntasks = {_random.Next(1, Partitions + 1)}"
+                + (_hasLateRecords ? "\nlate = include" : ""));
+            return _hasCurrentRules ? definition.WithCurrentRules(Partitions) : definition;
+        }
 
         private void Produce()
         {

@@ -1,5 +1,6 @@
 using Skep.Kafka;
 using Skep.Kafka.Client;
+using Skep.Pipelines.Passing;
 using Skep.Pipelines.Running;
 
 namespace Skep.Pipelines.Tests;
@@ -70,6 +71,7 @@ internal sealed class TransactionalStreams(FakeStreams topics, PlantedFault faul
 
     private sealed class Client(TransactionalStreams brokers, string id, Func<Task> disturbAsync) : IPipelineStreams
     {
+        private readonly List<Transaction> _writes = [];
         private bool _hasEpoch;
         private bool _isReady;
 
@@ -84,6 +86,7 @@ internal sealed class TransactionalStreams(FakeStreams topics, PlantedFault faul
             await disturbAsync();
             brokers._owners[id] = IsFenced ? throw new ReplacedException("fenced") : this;
             brokers.End(t => t.Client.Id == id);
+            _writes.Clear();
             await disturbAsync();
             _hasEpoch = _isReady = true;
         }
@@ -108,9 +111,10 @@ internal sealed class TransactionalStreams(FakeStreams topics, PlantedFault faul
             Assert.True(_isReady, "a task writes without fencing first, at its start or after a failed write");
             _isReady = false;
             await ArriveAsync();
-            Transaction? transaction = records.Count > 0 ? brokers.Append(this, topic, records) : null;
+            _writes.AddRange(records.Count > 0 ? [brokers.Append(this, topic, records)] : []);
             await ArriveAsync();
-            transaction?.IsCommitted = true;
+            _writes.ForEach(static transaction => transaction.IsCommitted = true);
+            _writes.Clear();
             if (brokers.Fault == PlantedFault.OffsetsAreOutsideTheTransaction)
             {
                 await ArriveAsync();
@@ -118,6 +122,12 @@ internal sealed class TransactionalStreams(FakeStreams topics, PlantedFault faul
             await brokers._plain.CommitAsync(places, ct);
             await disturbAsync();
             _isReady = true;
+        }
+
+        public async Task PassAsync(string topic, IReadOnlyList<PassedRecord> records, CancellationToken ct)
+        {
+            await ArriveAsync();
+            _writes.Add(brokers.Append(this, topic, [.. records.Select(static r => KeyValuePair.Create(r.Key ?? [], r.Value!))]));
         }
 
         private async Task ArriveAsync()

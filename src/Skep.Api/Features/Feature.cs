@@ -75,6 +75,12 @@ public sealed record Feature(Version Since)
     /// <summary>Addresses that a network sets aside, and that the tasks of one slot share. It needs a finalized upgrade.</summary>
     public static Feature FixedAddresses { get; } = new(Release04);
 
+    /// <summary>Pipelines with strict windows and ranked groups, or that pass records on. All nodes that run pipelines need it.</summary>
+    public static Feature StrictPipelines { get; } = new(Release04);
+
+    /// <summary>The fourth feature level of streams. It needs a finalized upgrade, and all brokers need it.</summary>
+    public static Feature StreamsLevel4 { get; } = new(Release04);
+
     /// <param name="version">A version of Skep, such as 0.3.1 or 0.4.0-rc.1; null for a Docker Engine.</param>
     public bool IsIn(string? version)
     {

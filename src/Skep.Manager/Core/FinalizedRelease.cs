@@ -9,7 +9,7 @@ namespace Skep.Manager;
 /// The release that has created the cluster, or whose upgrade was finalized. What earlier managers would ignore begins only then, because
 /// the store's format keeps them from returning. Unlike that format, this record is part of backups.
 /// </summary>
-internal static class FinalizedRelease
+public static class FinalizedRelease
 {
     public const string Command = "swarmctl cluster finalize-upgrade";
 

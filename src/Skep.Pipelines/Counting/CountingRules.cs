@@ -19,6 +19,12 @@ public sealed record CountingRules(
     /// <summary>How much older than an earlier record of its partition a record may be, and still count in its own window.</summary>
     public TimeSpan Disorder { get; init; }
 
+    /// <summary>Whether a record that is far ahead of those before it moves the time only if the next one confirms it.</summary>
+    public bool IsStrict { get; init; }
+
+    /// <summary>Whether records from before or after the open windows are skipped, instead of counting in the earliest.</summary>
+    public bool SkipsUntimely { get; init; }
+
     /// <summary>How many windows of a partition can be open at once.</summary>
     public int OpenWindows => 1 + (int)((Disorder.Ticks + Window.Ticks - 1) / Window.Ticks);
 }

@@ -6,13 +6,13 @@ namespace Skep.Pipelines.Counting;
 
 /// <summary>
 /// Counts the records of one partition, window by window. The first record with a time after the open window closes it, and opens the next.
-/// A late record counts in the open window, so each record counts once.
+/// A late record belongs to the open window's tally, so each record is in one result.
 /// </summary>
 /// <remarks>
 /// A tolerance for disorder closes a window that much later, and meanwhile records also count in the windows after it. Each of those gets
 /// a part when the window closes, so that no state remains, and one offset still tells a successor where to resume.
 /// </remarks>
-public sealed class PartitionCounter
+public sealed partial class PartitionCounter
 {
     private readonly CountingRules _rules;
     private readonly BatchDecompressor _decompress;
@@ -51,7 +51,7 @@ public sealed class PartitionCounter
     public bool IsOpen => _start >= 0;
 
     /// <summary>Whether it has read records since the last window. Transaction markers and aborted records are none.</summary>
-    internal bool HasRecords => IsOpen || _windows[0] is { Tally.Records: > 0 };
+    internal bool HasRecords => IsOpen || _suspect is not null || _windows[0] is { Tally.Records: > 0 };
 
     /// <summary>The start of the earliest window that a further record can be in.</summary>
     public long After => _end >= 0 && !HasEnded ? _start : _after;
@@ -115,10 +115,11 @@ public sealed class PartitionCounter
     /// <returns>Whether <see cref="After"/> has changed without a window's end.</returns>
     public bool AdvanceIdle(long nowMs, long othersAfter)
     {
+        AcceptSuspect(nowMs);
         OpenForTimeless(nowMs);
         if (IsOpen)
         {
-            if (_end < 0 && nowMs >= _start + OpenMs + _graceMs)
+            if (!HasEnded && _end < 0 && nowMs >= _start + OpenMs + _graceMs)
             {
                 End(_start + _windowMs);
             }
@@ -146,7 +147,7 @@ public sealed class PartitionCounter
     public void EndOverdue(long nowMs, long othersAfter = 0)
     {
         OpenForTimeless(nowMs);
-        if (IsOpen && !HasEnded && _end < 0 && nowMs >= Math.Max(_start, _openedMs) + OpenMs + _graceMs)
+        if (IsOpen && !HasEnded && _end < 0 && nowMs >= Math.Max(_start, _openedMs) + OpenMs + _graceMs && !AcceptSuspect(nowMs))
         {
             End(Math.Max(_start + _windowMs, _hasTimes ? 0 : IdleAfter(nowMs, othersAfter)));
         }
@@ -156,7 +157,14 @@ public sealed class PartitionCounter
     /// Skips to a later offset, because the topic has deleted the records before it. They count in the window of the next record.
     /// </summary>
     /// <param name="offset">The first available offset.</param>
-    public void SkipTo(long offset) => Skip(offset, RecordFate.Deleted);
+    public void SkipTo(long offset)
+    {
+        AcceptSuspect(_suspect?.TimeMs ?? 0);
+        if (!HasEnded)
+        {
+            Skip(offset, RecordFate.Deleted);
+        }
+    }
 
     /// <summary>Begins the next window.</summary>
     public void Begin()
@@ -171,7 +179,7 @@ public sealed class PartitionCounter
     /// </summary>
     internal void OpenForTimeless(long nowMs)
     {
-        if (!IsOpen && _rules.Time is not null && Tally.Records > 0)
+        if (!IsOpen && _suspect is null && _rules.Time is not null && Tally.Records > 0)
         {
             (_start, _openedMs) = (_after > 0 ? _after : Floor(nowMs - _disorderMs), nowMs);
         }
@@ -212,6 +220,7 @@ public sealed class PartitionCounter
             // The rest of the batch cannot be read, and is counted as corrupt.
         }
 
+        AcceptSuspect(nowMs);
         if (!EndsBefore(Math.Max(Next, batch.BaseOffset), TimeOf(default, batch.BaseTimestamp), nowMs))
         {
             Next = Math.Max(Next, batch.BaseOffset);
@@ -234,6 +243,7 @@ public sealed class PartitionCounter
             ? BinaryPrimitives.ReadInt64BigEndian(batches[TimeAt..])
             : nowMs;
         batches = length < batches.Length ? batches[(int)length..] : default;
+        AcceptSuspect(nowMs);
         if (lastOffset >= Next && !EndsBefore(Next, TimeOf(default, timeMs), nowMs))
         {
             Skip(lastOffset + 1, RecordFate.Corrupt);
@@ -265,12 +275,17 @@ public sealed class PartitionCounter
 
             long? timeMs = TimeOf(
                 records.Current.Value, batch.HasBrokerTimes ? batch.MaxTimestamp : batch.BaseTimestamp + records.Current.TimestampDelta);
-            if (EndsBefore(offset, timeMs, nowMs))
+            JudgeSuspect(timeMs, nowMs);
+            if (!TrySuspect(offset, timeMs, records.Current.Value, nowMs))
             {
-                return true;
+                if (EndsBefore(offset, timeMs, nowMs))
+                {
+                    return true;
+                }
+
+                Count(records.Current.Value, timeMs);
             }
 
-            Count(records.Current.Value, timeMs);
             Advance(offset + 1);
         }
 
@@ -295,7 +310,11 @@ public sealed class PartitionCounter
         _hasTimes |= timeMs is not null;
         window.Tally.Late += isLate ? 1 : 0;
         window.Tally.Early += isEarly ? 1 : 0;
-        if (!isLate || !_rules.LeavesOutLate)
+        if (_rules.SkipsUntimely && (isLate || isEarly))
+        {
+            window.Tally[isLate ? RecordFate.Late : RecordFate.Early]++;
+        }
+        else if (!isLate || !_rules.LeavesOutLate)
         {
             window.Add(record, hasTime: timeMs is not null);
         }
@@ -321,6 +340,7 @@ public sealed class PartitionCounter
 
         // A producer whose clock is far ahead must not end the windows of all others.
         bool isAhead = timeMs > nowMs + _graceMs;
+        _latestMs = isAhead ? _latestMs : Math.Max(_latestMs, timeMs);
         if (!IsOpen)
         {
             (_start, _openedMs) = (Math.Max(_after, Floor(Math.Max(0, isAhead ? nowMs : timeMs) - _disorderMs)), nowMs);

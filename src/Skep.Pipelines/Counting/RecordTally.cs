@@ -33,6 +33,12 @@ public enum RecordFate
 
     /// <summary>Its time field is missing or invalid.</summary>
     NoTime,
+
+    /// <summary>Its window had closed.</summary>
+    Late,
+
+    /// <summary>Its time is far ahead of the clock, or of the records around it.</summary>
+    Early,
 }
 
 /// <summary>The number of records read, by outcome.</summary>
@@ -48,9 +54,11 @@ public sealed class RecordTally
         (RecordFate.Deleted, "deleted", "deleted before they were counted"),
         (RecordFate.NotNumber, "not_number", "with a value that is not a number"),
         (RecordFate.NoTime, "no_time", "without a valid time"),
+        (RecordFate.Late, "late", "late"),
+        (RecordFate.Early, "early", "far ahead of the others or of the clock"),
     ];
 
-    private readonly long[] _counts = new long[(int)RecordFate.NoTime + 1];
+    private readonly long[] _counts = new long[(int)RecordFate.Early + 1];
 
     public long Records => Sum(_counts);
 

@@ -25,7 +25,9 @@ public sealed record WindowPart(int Partition, long Start, long First, long End,
         + NamedNumbers.Optional("ahead", Ahead)
         + NamedNumbers.Optional("truncated", Tally.Truncated)
         + NamedNumbers.Optional("not_number", Tally[RecordFate.NotNumber])
-        + NamedNumbers.Optional("no_time", Tally[RecordFate.NoTime]));
+        + NamedNumbers.Optional("no_time", Tally[RecordFate.NoTime])
+        + NamedNumbers.Optional("late", Tally[RecordFate.Late])
+        + NamedNumbers.Optional("early", Tally[RecordFate.Early]));
 
     /// <summary>Reads a part.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a part.</exception>
@@ -37,6 +39,8 @@ public sealed record WindowPart(int Partition, long Start, long First, long End,
             Truncated = NamedNumbers.Find(named, "truncated") ?? 0,
             [RecordFate.NotNumber] = NamedNumbers.Find(named, "not_number") ?? 0,
             [RecordFate.NoTime] = NamedNumbers.Find(named, "no_time") ?? 0,
+            [RecordFate.Late] = NamedNumbers.Find(named, "late") ?? 0,
+            [RecordFate.Early] = NamedNumbers.Find(named, "early") ?? 0,
         };
         Span<long> places = stackalloc long[3];
         Span<long> lateAndEarly = stackalloc long[2];

@@ -88,5 +88,5 @@ internal static class DefinitionLines
     private static string KeyOf(string text) =>
         string.Concat(text.Where(char.IsLetterOrDigit)).Equals("groupby", StringComparison.OrdinalIgnoreCase)
             ? "group by"
-            : text.Trim().ToLowerInvariant();
+            : string.Join(' ', text.ToLowerInvariant().Split([' ', '\t', '\u00a0', '_', '-'], StringSplitOptions.RemoveEmptyEntries));
 }

@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Skep.Api;
 using Skep.Pipelines.Measures;
+using Skep.Pipelines.Passing;
 using Skep.Pipelines.Records;
 
 namespace Skep.Pipelines.Definition;
@@ -16,14 +17,16 @@ public static class DefinitionReader
     private const int MaxTasks = 1000;
     private const int DefaultGroups = 100;
     private const int MaxWindowsOfDisorder = 60;
+    private const long DefaultUniqueKeys = 10_000_000;
     private const string DefaultMemory = "256m";
     private static readonly TimeSpan ShortestWindow = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxWindow = TimeSpan.FromDays(1);
 
     // Skep 0.2.0 refuses these.
     private static readonly string[] NewKeys = ["group by", "groups", "time", "disorder"];
-    private static readonly string[] Keys =
-        ["name", "source", "filter", "field", "sketch", "window", "target", "start", "grace", "tasks", "memory", .. NewKeys];
+    private static readonly string[] OfWindows = ["field", "sketch", "window", "grace", "late", .. NewKeys];
+    private static readonly string[] OfPassing = ["select", "unique", "unique error", "unique keys"];
+    private static readonly string[] Keys = ["name", "source", "filter", "target", "start", "tasks", "memory", .. OfWindows, .. OfPassing];
 
     /// <summary>Reads a definition.</summary>
     /// <param name="file">The bytes of the file.</param>
@@ -49,12 +52,16 @@ public static class DefinitionReader
             given.Add(line.Key, line);
         }
 
+        PassingRules? passing = PassingOf(given);
         var definition = new PipelineDefinition
         {
+            Passing = passing,
             Name = NameOf(given, defaultName),
             Source = Needed(given, "source", "the topic to read, for instance source = requests", Topic),
-            Sketch = Needed(given, "sketch", "what to count: sketch = distinct, sketch = top 10 or sketch = count", MeasureChoice.Parse),
-            Window = Needed(
+            Sketch = passing is not null ? MeasureChoice.Parse("count") : Needed(
+                given, "sketch", "what to count: sketch = distinct, sketch = top 10 or sketch = count. To pass records on: select = *",
+                MeasureChoice.Parse),
+            Window = passing is not null ? ShortestWindow : Needed(
                 given, "window", "the length of a window, for instance window = 1m",
                 static v => Time(v, ShortestWindow, MaxWindow)),
             Target = Needed(given, "target", "the topic for the results, for instance target = visitors", Topic),
@@ -66,6 +73,7 @@ public static class DefinitionReader
             GroupBy = Optional(given, "group by", static v => v.Length == 0 ? null : Grouping.Parse(v), null),
             Time = Optional(given, "time", static v => v.Length == 0 ? null : JsonPath.ParseStrictly(v), (JsonPath?)null),
             Disorder = Optional(given, "disorder", static v => Time(v, TimeSpan.Zero, MaxWindow), TimeSpan.Zero),
+            IncludesLate = Optional(given, "late", IncludesLate, false),
             HasNewKeys = NewKeys.Any(given.ContainsKey),
             Revision = (BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(file.Span)) & long.MaxValue) | 1,
             MemoryBytes = Optional(given, "memory", ByteSizes.Parse, ByteSizes.Parse(DefaultMemory)),
@@ -77,12 +85,49 @@ public static class DefinitionReader
             : definition with { MaxGroups = Optional(given, "groups", v => Count(v, limit), Math.Min(DefaultGroups, limit)) };
     }
 
+    private static PassingRules? PassingOf(Dictionary<string, DefinitionLine> given)
+    {
+        if (!OfPassing.Any(given.ContainsKey))
+        {
+            return null;
+        }
+
+        if (OfWindows.FirstOrDefault(given.ContainsKey) is { } ofWindows)
+        {
+            throw Wrong(given[ofWindows], $"is for aggregations, and {OfPassing.First(given.ContainsKey)} passes records on: keep one");
+        }
+
+        Selection select = Needed(given, "select", "the fields to pass on, or select = * for whole records", Selection.Parse);
+        if (OfPassing.Count(given.ContainsKey) == 1)
+        {
+            return new(select, Unique: null);
+        }
+
+        const string Error = "the share of new values that may be dropped as repeats, for instance unique error = 0.1%";
+        return new(select, new(
+            Needed(given, "unique", "the field whose repeats are dropped, for instance unique = url", JsonPath.ParseStrictly),
+            Needed(given, "unique error", Error, PassingKeys.ErrorRate),
+            Optional(given, "unique keys", PassingKeys.Count, DefaultUniqueKeys)));
+    }
+
+    private static bool IncludesLate(string value) => value.ToLowerInvariant() switch
+    {
+        "skip" => false,
+        "include" => true,
+        _ => throw new FormatException("expected skip, or include to count late records in the earliest open window"),
+    };
+
     // Settings that are valid alone, but not together.
     private static void Check(PipelineDefinition definition, Dictionary<string, DefinitionLine> given)
     {
         if (definition.Source == definition.Target)
         {
             throw Wrong(given["target"], "is also the source: results would be counted again; choose another topic");
+        }
+
+        if (definition is { Passing.Unique: not null, Tasks: > 1 })
+        {
+            throw Wrong(given["tasks"], "a task knows only the values that it has seen itself, so unique needs tasks = 1");
         }
 
         if (definition.Sketch.IsNumeric && definition.Field is null)

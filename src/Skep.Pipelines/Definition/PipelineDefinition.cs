@@ -1,6 +1,7 @@
 using System.Globalization;
 using Skep.Pipelines.Counting;
 using Skep.Pipelines.Measures;
+using Skep.Pipelines.Passing;
 using Skep.Pipelines.Records;
 
 namespace Skep.Pipelines.Definition;
@@ -13,6 +14,9 @@ public sealed record PipelineDefinition
 
     // The program itself, and the records that it has just read.
     private const long FixedBytes = 128L * 1024 * 1024;
+
+    // The records of one transaction.
+    private const long MaxPassedBytes = 16 * 1024 * 1024;
 
     public required string Name { get; init; }
 
@@ -27,6 +31,18 @@ public sealed record PipelineDefinition
 
     /// <summary>The field whose values are counted; null for the whole record.</summary>
     public JsonPath? Field { get; init; }
+
+    /// <summary>Set if the pipeline passes records on. The settings of windows and sketches then mean nothing.</summary>
+    public PassingRules? Passing { get; init; }
+
+    /// <inheritdoc cref="CountingRules.IsStrict"/>
+    public bool HasStrictWindows { get; init; }
+
+    /// <summary>How many groups are counted, to list the largest; 0 to count only the first <see cref="MaxGroups"/>.</summary>
+    public int GroupCapacity { get; init; }
+
+    /// <summary>Whether the file asks for late records in the earliest open window, as before Skep 0.4.</summary>
+    public bool IncludesLate { get; init; }
 
     /// <summary>What is counted.</summary>
     public required MeasureChoice Sketch { get; init; }
@@ -77,10 +93,16 @@ public sealed record PipelineDefinition
     internal bool HasNewKeys { get; init; }
 
     /// <summary>What its tasks count.</summary>
-    public CountingRules Rules => new(Filter, Field, CreateMeasure, Window, Grace) { Time = Time, Disorder = Disorder };
+    public CountingRules Rules => new(Filter, Field, CreateMeasure, Window, Grace)
+    {
+        Time = Time,
+        Disorder = Disorder,
+        IsStrict = HasStrictWindows,
+        SkipsUntimely = HasStrictWindows && !IncludesLate,
+    };
 
     /// <summary>The most memory that a window of one partition needs, in bytes.</summary>
-    public long WindowBytes => GroupBy is null ? Sketch.WindowBytes : (MaxGroups + 1) * Sketch.GroupBytes;
+    public long WindowBytes => GroupBy is null ? Sketch.WindowBytes : (Math.Max(MaxGroups, GroupCapacity) + 1) * Sketch.GroupBytes;
 
     /// <summary>The transactional ID of the task that writes the results.</summary>
     public string MergerId => Group + ".merge";
@@ -101,20 +123,28 @@ public sealed record PipelineDefinition
     public string CounterId(int slot) => FormattableString.Invariant($"{Group}.{slot}");
 
     /// <summary>The measure of a window that has no records yet.</summary>
-    public Measure CreateMeasure() => GroupBy is null ? Sketch.Create() : new GroupedMeasure(GroupBy, MaxGroups, Sketch);
+    public Measure CreateMeasure() => GroupBy is null ? Sketch.Create() : NewGroups(GroupBy);
 
     /// <inheritdoc cref="MeasureChoice.Read"/>
-    public Measure ReadMeasure(ReadOnlySpan<byte> saved) =>
-        GroupBy is null ? Sketch.Read(saved) : new GroupedMeasure(GroupBy, MaxGroups, Sketch).Load(saved);
+    public Measure ReadMeasure(ReadOnlySpan<byte> saved) => GroupBy is null ? Sketch.Read(saved) : NewGroups(GroupBy).Load(saved);
+
+    /// <summary>With the rules of a pipeline that is created now. Its groups get a quarter of the spare memory.</summary>
+    /// <param name="partitions">The partitions of the source.</param>
+    public PipelineDefinition WithCurrentRules(int partitions)
+    {
+        long spareGroups = Math.Max(0, MemoryBytes - (this with { GroupCapacity = 0 }).BytesNeeded(partitions)) / 4
+            / WindowsInMemory(partitions) / Sketch.GroupBytes;
+        int capacity = (int)Math.Min(MaxGroups + spareGroups, Sketch.MaxCountedGroups);
+        return this with { HasStrictWindows = Passing is null, GroupCapacity = GroupBy is null ? 0 : capacity };
+    }
+
+    /// <summary>For a pipeline that passes records on.</summary>
+    public RecordPasser NewPasser(BatchDecompressor decompress) => new(Filter, Passing!, decompress, MaxPassedBytes);
 
     /// <summary>The memory that a task needs at most.</summary>
     /// <param name="partitions">The partitions of the source.</param>
-    public long BytesNeeded(int partitions)
-    {
-        // The task in slot 1 also merges the windows of all partitions, each of which can have one more that is further on.
-        long windows = ((((partitions + Tasks - 1) / Tasks) + partitions + 1L) * Rules.OpenWindows) + MinAhead;
-        return FixedBytes + (windows * WindowBytes);
-    }
+    public long BytesNeeded(int partitions) =>
+        FixedBytes + (Passing is null ? WindowsInMemory(partitions) * WindowBytes : Passing.Unique?.FilterBytes ?? 0);
 
     /// <summary>How many windows a partition may be ahead of the results: as many as half of the free memory holds.</summary>
     /// <param name="partitions">The partitions of the source.</param>
@@ -128,4 +158,12 @@ public sealed record PipelineDefinition
     /// <summary>A time as results have it.</summary>
     public static string TimeText(long timeMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
+
+    // The task in slot 1 also merges the windows of all partitions, each of which can have one more that is further on.
+    private long WindowsInMemory(int partitions) =>
+        ((((partitions + Tasks - 1) / Tasks) + partitions + 1L) * Rules.OpenWindows) + MinAhead;
+
+    private GroupedMeasure NewGroups(Grouping grouping) => GroupCapacity > 0
+        ? new(grouping, Math.Max(MaxGroups, GroupCapacity), Sketch) { Listed = MaxGroups }
+        : new(grouping, MaxGroups, Sketch);
 }

@@ -9,10 +9,16 @@ namespace Skep.Pipelines.Measures;
 /// </summary>
 public sealed class GroupedMeasure(Grouping grouping, int maxGroups, MeasureChoice choice) : Measure
 {
-    private readonly Dictionary<string, Measure> _groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Group> _groups = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _keys = new(StringComparer.Ordinal);
     private readonly Measure _others = choice.Create();
     private bool _hasOthers;
+
+    // Once groups have been given up: the first of them. Tasks may have different limits, so a merge applies it to the others too.
+    private string? _firstDropped;
+
+    /// <summary>How many of the largest groups the result lists; 0 for all that are counted, in sort order.</summary>
+    public int Listed { get; init; }
 
     public Grouping Grouping => grouping;
 
@@ -20,32 +26,8 @@ public sealed class GroupedMeasure(Grouping grouping, int maxGroups, MeasureChoi
 
     public override bool Accepts(ReadOnlySpan<byte> key) => _others.Accepts(key);
 
-    /// <summary>The measure that counts a group's records.</summary>
-    public Measure Of(ReadOnlySpan<char> group)
-    {
-        if (_groups.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(group, out Measure? known))
-        {
-            return known;
-        }
-
-        if (_groups.Count == maxGroups)
-        {
-            _hasOthers = true;
-            string last = _keys.Max!;
-            if (group.SequenceCompareTo(last) > 0)
-            {
-                return _others;
-            }
-
-            _others.Merge(_groups[last]);
-            _groups.Remove(last);
-            _keys.Remove(last);
-        }
-
-        string key = group.ToString();
-        _keys.Add(key);
-        return _groups[key] = choice.Create();
-    }
+    /// <summary>The measure that counts a group's next record.</summary>
+    public Measure Of(ReadOnlySpan<char> group) => Of(group, records: 1);
 
     /// <summary>Counts a record among the other groups.</summary>
     public override void Add(ReadOnlySpan<byte> key)
@@ -59,9 +41,10 @@ public sealed class GroupedMeasure(Grouping grouping, int maxGroups, MeasureChoi
         var grouped = (GroupedMeasure)other;
         _hasOthers |= grouped._hasOthers;
         _others.Merge(grouped._others);
+        DropFrom(grouped._firstDropped);
         foreach (string key in grouped._keys)
         {
-            Of(key).Merge(grouped._groups[key]);
+            Of(key, grouped._groups[key].Records).Merge(grouped._groups[key].Measure);
         }
     }
 
@@ -69,11 +52,21 @@ public sealed class GroupedMeasure(Grouping grouping, int maxGroups, MeasureChoi
     {
         writer.Write(_hasOthers);
         writer.WriteBlock(_others.ToBytes());
+        if (Listed > 0)
+        {
+            writer.Write(_firstDropped ?? "");
+        }
+
         writer.Write(_keys.Count);
         foreach (string key in _keys)
         {
             writer.Write(key);
-            writer.WriteBlock(_groups[key].ToBytes());
+            if (Listed > 0)
+            {
+                writer.Write7BitEncodedInt64(_groups[key].Records);
+            }
+
+            writer.WriteBlock(_groups[key].Measure.ToBytes());
         }
     });
 
@@ -83,9 +76,10 @@ public sealed class GroupedMeasure(Grouping grouping, int maxGroups, MeasureChoi
     {
         _hasOthers = reader.ReadBoolean();
         _others.Merge(choice.Read(reader.ReadBlock()));
+        DropFrom(Listed > 0 && reader.ReadString() is { Length: > 0 } dropped ? dropped : null);
         for (int left = reader.ReadInt32(); left > 0; left--)
         {
-            Of(reader.ReadString()).Merge(choice.Read(reader.ReadBlock()));
+            Of(reader.ReadString(), Listed > 0 ? reader.Read7BitEncodedInt64() : 0).Merge(choice.Read(reader.ReadBlock()));
         }
 
         return this;
@@ -93,30 +87,90 @@ public sealed class GroupedMeasure(Grouping grouping, int maxGroups, MeasureChoi
 
     public override void WriteResult(Utf8JsonWriter writer)
     {
-        Measure total = choice.Create();
-        foreach (Measure part in _keys.Select(k => _groups[k]).Append(_others))
-        {
-            total.Merge(part);
-        }
-
-        total.WriteResult(writer);
+        List<string> listed = Listed > 0 ? [.. _keys.OrderByDescending(key => _groups[key].Records).Take(Listed)] : [.. _keys];
+        Sum(_keys).WriteResult(writer);
         writer.WriteStartArray("groups");
-        foreach (string key in _keys)
+        foreach (string key in listed)
         {
             writer.WriteStartObject();
             writer.WriteStartObject("group");
             grouping.Write(writer, key);
             writer.WriteEndObject();
-            _groups[key].WriteResult(writer);
+            _groups[key].Measure.WriteResult(writer);
             writer.WriteEndObject();
         }
 
         writer.WriteEndArray();
-        if (_hasOthers)
+        if (_hasOthers || listed.Count < _keys.Count)
         {
             writer.WriteStartObject("other_groups");
-            _others.WriteResult(writer);
+            Sum(_keys.Except(listed)).WriteResult(writer);
             writer.WriteEndObject();
         }
+
+        if (Listed > 0 && _firstDropped is not null)
+        {
+            writer.WriteBoolean("groups_overflowed", true);
+        }
+    }
+
+    // With the records that are in no group.
+    private Measure Sum(IEnumerable<string> keys)
+    {
+        Measure sum = choice.Create();
+        foreach (Measure part in keys.Select(key => _groups[key].Measure).Append(_others))
+        {
+            sum.Merge(part);
+        }
+
+        return sum;
+    }
+
+    private Measure Of(ReadOnlySpan<char> key, long records)
+    {
+        if (!_groups.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(key, out Group? group))
+        {
+            if (_groups.Count == maxGroups && !IsDropped(key))
+            {
+                DropFrom(key.SequenceCompareTo(_keys.Max) > 0 ? key.ToString() : _keys.Max);
+            }
+
+            if (IsDropped(key))
+            {
+                return _others;
+            }
+
+            string added = key.ToString();
+            _keys.Add(added);
+            _groups[added] = group = new(choice.Create());
+        }
+
+        group.Records += records;
+        return group.Measure;
+    }
+
+    private bool IsDropped(ReadOnlySpan<char> key) => _firstDropped is not null && key.SequenceCompareTo(_firstDropped) >= 0;
+
+    private void DropFrom(string? first)
+    {
+        if (first is null || IsDropped(first))
+        {
+            return;
+        }
+
+        (_firstDropped, _hasOthers) = (first, true);
+        while (_keys.Max is { } last && IsDropped(last))
+        {
+            _others.Merge(_groups[last].Measure);
+            _groups.Remove(last);
+            _keys.Remove(last);
+        }
+    }
+
+    private sealed class Group(Measure measure)
+    {
+        public Measure Measure => measure;
+
+        public long Records { get; set; }
     }
 }

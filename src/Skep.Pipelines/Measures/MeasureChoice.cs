@@ -35,6 +35,9 @@ public sealed class MeasureChoice
     /// <summary>The most groups whose parts and result each fit into a record.</summary>
     public int MaxGroups => (int)Math.Min(MaxGroupedBytes / GroupBytes, TopMeasure.MaxKeys / Math.Max(1, _keys));
 
+    /// <summary>The most groups whose part fits into a record.</summary>
+    public int MaxCountedGroups => (int)(MaxGroupedBytes / GroupBytes);
+
     /// <summary>Whether it needs a field with numbers.</summary>
     public bool IsNumeric => _kind == Numbers;
 

@@ -111,15 +111,7 @@ public readonly struct JsonPath
         var reader = new Utf8JsonReader(record, new JsonReaderOptions { MaxDepth = MaxLevels });
         try
         {
-            reader.Read();
-            bool isFound = MayHaveDots(record) ? TryFindLongest(ref reader) : TryFind(ref reader);
-            if (!isFound && _steps is not null)
-            {
-                reader = new Utf8JsonReader(record, reader.CurrentState.Options);
-                isFound = reader.Read() && _steps.TryFind(ref reader);
-            }
-
-            if (!isFound)
+            if (!TryMoveTo(record, ref reader))
             {
                 return JsonSearch.Missing;
             }
@@ -142,6 +134,48 @@ public readonly struct JsonPath
             value = default;
             return reader.CurrentDepth >= MaxLevels ? JsonSearch.TooDeep : JsonSearch.NotJson;
         }
+    }
+
+    /// <summary>Finds the field's JSON text, also if it is null, an object or an array.</summary>
+    internal JsonSearch FindRaw(ReadOnlySpan<byte> record, out ReadOnlySpan<byte> json)
+    {
+        json = default;
+        if (record is not [(byte)'{', ..])
+        {
+            return JsonSearch.NotJson;
+        }
+
+        var reader = new Utf8JsonReader(record, new JsonReaderOptions { MaxDepth = MaxLevels });
+        try
+        {
+            if (!TryMoveTo(record, ref reader))
+            {
+                return JsonSearch.Missing;
+            }
+
+            int start = (int)reader.TokenStartIndex;
+            reader.Skip();
+            json = record[start..(int)reader.BytesConsumed];
+            return JsonSearch.Found;
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            return JsonSearch.NotJson;
+        }
+    }
+
+    private bool TryMoveTo(ReadOnlySpan<byte> record, ref Utf8JsonReader reader)
+    {
+        Utf8JsonReader atStart = reader;
+        reader.Read();
+        bool isFound = MayHaveDots(record) ? TryFindLongest(ref reader) : TryFind(ref reader);
+        if (isFound || _steps is null)
+        {
+            return isFound;
+        }
+
+        reader = atStart;
+        return reader.Read() && _steps.TryFind(ref reader);
     }
 
     // Whether a name in the record may consist of several names of the path. Usually none does, and the first match is right.

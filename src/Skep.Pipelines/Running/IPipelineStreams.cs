@@ -1,3 +1,5 @@
+using Skep.Pipelines.Passing;
+
 namespace Skep.Pipelines.Running;
 
 /// <summary>What a pipeline needs from the brokers. Every call fails with an <see cref="IOException"/> if a retry may succeed.</summary>
@@ -23,6 +25,9 @@ public interface IPipelineStreams
     /// <summary>Writes records, and then commits positions. With transactions both happen or neither.</summary>
     Task WriteAsync(
         string topic, IReadOnlyList<KeyValuePair<byte[], byte[]>> records, IReadOnlyList<CommittedText> places, CancellationToken ct);
+
+    /// <summary>Adds records to the transaction that the next write commits.</summary>
+    Task PassAsync(string topic, IReadOnlyList<PassedRecord> records, CancellationToken ct);
 
     /// <summary>All that the pipeline's consumer group has committed.</summary>
     Task<IReadOnlyList<CommittedText>> CommittedAsync(CancellationToken ct);

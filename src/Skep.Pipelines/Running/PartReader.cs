@@ -3,12 +3,18 @@ using Skep.Pipelines.Counting;
 
 namespace Skep.Pipelines.Running;
 
-/// <summary>Reads the topic with the parts of a pipeline's windows.</summary>
-/// <param name="take">Gets each part, with its offset.</param>
-internal sealed class PartReader(
-    string topic, long from, IPipelineStreams streams, BatchDecompressor decompress, Action<long, WindowPart> take)
+internal delegate void RecordTaker(long offset, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
+
+/// <summary>Reads a pipeline's internal topic.</summary>
+internal sealed class PartReader(string topic, long from, IPipelineStreams streams, BatchDecompressor decompress, RecordTaker take)
 {
     private long? _end;
+
+    /// <param name="take">Gets each part of a window, with its offset.</param>
+    public PartReader(string topic, long from, IPipelineStreams streams, BatchDecompressor decompress, Action<long, WindowPart> take)
+        : this(topic, from, streams, decompress, (offset, key, value) => take(offset, WindowPart.Read(key, value)))
+    {
+    }
 
     /// <summary>The offset of the next part.</summary>
     public long Next { get; private set; } = from;
@@ -34,6 +40,9 @@ internal sealed class PartReader(
         return _end is null;
     }
 
+    /// <summary>Makes the next catch-up read to the high watermark of that moment.</summary>
+    public void ForgetEnd() => _end = null;
+
     private void Take(ReadOnlySpan<byte> batches)
     {
         while (RecordBatch.TryRead(batches, out RecordBatch batch))
@@ -45,7 +54,7 @@ internal sealed class PartReader(
                 long offset = batch.BaseOffset + records.Current.OffsetDelta;
                 if (offset >= Next)
                 {
-                    take(offset, WindowPart.Read(records.Current.Key, records.Current.Value));
+                    take(offset, records.Current.Key, records.Current.Value);
                 }
             }
 

@@ -1,5 +1,6 @@
 using Skep.Pipelines.Counting;
 using Skep.Pipelines.Definition;
+using Skep.Pipelines.Passing;
 
 namespace Skep.Pipelines.Running;
 
@@ -7,6 +8,7 @@ namespace Skep.Pipelines.Running;
 public sealed class PipelinePlaces
 {
     private readonly Dictionary<int, Place> _places = [];
+    private readonly Dictionary<int, string> _texts = [];
 
     internal PipelinePlaces(PipelineDefinition definition, IEnumerable<CommittedText> offsets)
     {
@@ -15,7 +17,7 @@ public sealed class PipelinePlaces
             var place = Place.Parse(committed.Offset, committed.Text);
             if (committed.Topic == definition.Source)
             {
-                _places[committed.Partition] = place;
+                (_places[committed.Partition], _texts[committed.Partition]) = (place, committed.Text);
             }
             else if (committed.Topic == definition.PartsTopic)
             {
@@ -51,6 +53,9 @@ public sealed class PipelinePlaces
 
     /// <summary>A partition's position; null for a new one.</summary>
     public Place? Of(int partition) => _places.TryGetValue(partition, out Place place) ? place : null;
+
+    /// <summary>For a pipeline that passes records on.</summary>
+    public PassingTally TallyOf(int partition) => PassingTally.Parse(_texts.GetValueOrDefault(partition, ""));
 
     /// <summary>The start of the earliest window that any partition can add to.</summary>
     /// <param name="partitions">The partitions of the source.</param>

@@ -18,13 +18,18 @@ public sealed class PipelineTrial(PipelineDefinition definition, int maxWindows,
     public async Task CountAsync(int partition, long from, long end, Func<long, Task<ReadOnlyMemory<byte>>> fetchAsync)
     {
         var counter = new PartitionCounter(definition.Rules, partition, new Place(from, 0), decompress);
-        while (counter.Next < end)
+        while (counter.Next < end || counter.AcceptSuspect(nowMs))
         {
-            ReadOnlyMemory<byte> batches = await fetchAsync(counter.Next);
-            for (counter.Take(batches.Span, nowMs); counter.HasEnded; counter.Take(batches.Span, nowMs))
+            long first = counter.Next;
+            ReadOnlyMemory<byte> batches = first < end ? await fetchAsync(first) : default;
+            counter.Take(batches.Span, nowMs);
+            while (counter.HasEnded)
             {
                 Merge(counter);
                 counter.Begin();
+
+                // A window may end before a record of an earlier fetch.
+                counter.Take(counter.Next >= first ? batches.Span : default, nowMs);
             }
         }
 

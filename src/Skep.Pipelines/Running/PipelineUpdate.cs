@@ -8,6 +8,7 @@ public sealed class PipelineUpdate(PipelineDefinition old, PipelineDefinition ne
 {
     /// <summary>The change that prevents continuing after the last result; null if there is none.</summary>
     public string? Obstacle => old.Source != next.Source ? "source"
+        : old.Passing?.Unique is { } unique && unique.Field.Text != next.Passing?.Unique?.Field.Text ? "unique"
         : old.Window != next.Window ? "window"
         : old.Time?.Text != next.Time?.Text ? "time"
         : old.Disorder != next.Disorder ? "disorder"
@@ -38,6 +39,12 @@ public sealed class PipelineUpdate(PipelineDefinition old, PipelineDefinition ne
             await connect(old.CounterId(slot)).FenceAsync(ct);
         }
 
+        if (old.Passing is not null)
+        {
+            await (restart is null ? Task.CompletedTask : RestartPassingAsync(streams, restart, places.NextPart, ct));
+            return;
+        }
+
         if (restart is null && (!CanRewind || (KeepsMeasure && old.Filter?.Text == next.Filter?.Text)))
         {
             return;
@@ -61,6 +68,13 @@ public sealed class PipelineUpdate(PipelineDefinition old, PipelineDefinition ne
         IEnumerable<CommittedText> starts =
             restart ?? firsts.Select(f => new CommittedText(old.Source, f.Key, f.Value, new Place(f.Value, places.Written).Text));
         await streams.CommitAsync([.. starts, Merged(parts.Next, restart is null ? places.Written : 0)], ct);
+    }
+
+    // The values that unique has seen are those after the committed offset of the internal topic.
+    private async Task RestartPassingAsync(IPipelineStreams streams, IEnumerable<CommittedText> starts, long from, CancellationToken ct)
+    {
+        FetchedRecords seen = (await streams.FetchAsync(old.PartsTopic, new Dictionary<int, long> { [0] = from }, ct)).Single();
+        await streams.CommitAsync([.. starts, Merged(seen.End, written: 0)], ct);
     }
 
     private CommittedText Merged(long nextPart, long written) => PipelinePlaces.OfMerger(next, nextPart, written, next.Revision);

@@ -1,3 +1,5 @@
+using static Skep.Streams.Access.StreamsOperation;
+
 namespace Skep.Streams.Access;
 
 /// <summary>The permissions of one client.</summary>
@@ -5,6 +7,17 @@ namespace Skep.Streams.Access;
 /// <param name="ACLs">The ACLs that match the client.</param>
 internal sealed class CallerPermissions(bool isClosed, Acl[] acls)
 {
+    private static readonly Dictionary<StreamsResource, StreamsOperation[]> Operations = new()
+    {
+        [StreamsResource.Topic] = [Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs],
+        [StreamsResource.Group] = [Read, Delete, Describe, DescribeConfigs, AlterConfigs],
+        [StreamsResource.Cluster] = [Create, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, IdempotentWrite],
+    };
+
+    /// <summary>The authorized operations, as the bit field of Kafka's responses.</summary>
+    public int OperationsOn(StreamsResource resource, string name) =>
+        Operations[resource].Where(operation => Allow(operation, resource, name)).Sum(static operation => 1 << (int)operation);
+
     /// <summary>Whether the client is authorized for an operation.</summary>
     public bool Allow(StreamsOperation operation, StreamsResource resource, string name) => !isClosed || Has(operation, resource, name);
 

@@ -12,6 +12,8 @@ internal static class BatchCheck
     private const long NoTimestamp = -1;
     private const short FirstVersionWithZstd = 7;
     private const int FormatAt = 16;
+    private const int MaxRefusedRecords = 10_000;
+    private const string NoKey = "a record has no key, which a topic with cleanup.policy=compact requires";
 
     /// <summary>
     /// Checks the records of a request, and sets the batch's MaxTimestamp from them if it is wrong: retention and lookups by time rely on
@@ -69,6 +71,46 @@ internal static class BatchCheck
         return default;
     }
 
+    /// <summary>Names the records for which <see cref="Check"/> has refused a batch, so that a client can tell them from the others.</summary>
+    /// <returns>Nothing if the cause is in the batch as a whole.</returns>
+    public static ProduceRecordError[] FindRefusedRecords(ReadOnlySpan<byte> records, short error, TopicSettings settings, long nowMs)
+    {
+        List<ProduceRecordError> refused = [];
+        using var decompressed = new RecordBuffer(MaxDecompressedBytes);
+        try
+        {
+            if (error is not (KafkaError.InvalidRecord or KafkaError.InvalidTimestamp)
+                || !RecordBatch.TryRead(records, out RecordBatch batch) || batch.HasBrokerTimes || batch.Compression > KafkaCompression.Zstd)
+            {
+                return [];
+            }
+
+            if (batch.Compression != KafkaCompression.None)
+            {
+                BatchCodec.Decompress(batch, decompressed);
+            }
+
+            var reader = new RecordReader(batch.Compression == KafkaCompression.None ? batch.Payload : decompressed.Written);
+            for (int index = 0; refused.Count < MaxRefusedRecords && reader.MoveNext(); index++)
+            {
+                long time = batch.BaseTimestamp + reader.Current.TimestampDelta;
+                string? reason = settings.Log.Compaction is not null && !reader.Current.HasKey
+                    ? NoKey
+                    : TimeRefusal(batch, new(time == NoTimestamp ? long.MaxValue : time, time), settings, nowMs);
+                if (reason is not null)
+                {
+                    refused.Add(new() { BatchIndex = index, Message = reason });
+                }
+            }
+        }
+        catch (Exception e) when (e is KafkaFormatException or InvalidDataException)
+        {
+            return [];
+        }
+
+        return [.. refused];
+    }
+
     private static (short Error, string? Message) CheckHeader(in RecordBatch batch, short version, TopicSettings settings) =>
         batch.Compression == KafkaCompression.Zstd && version < FirstVersionWithZstd
             ? (KafkaError.UnsupportedCompression, "zstd requires Produce version 7")
@@ -121,7 +163,7 @@ internal static class BatchCheck
 
                 if (needsKeys && !records.Current.HasKey)
                 {
-                    return (KafkaError.InvalidRecord, "a record has no key, which a topic with cleanup.policy=compact requires");
+                    return (KafkaError.InvalidRecord, NoKey);
                 }
 
                 long time = first + records.Current.TimestampDelta;

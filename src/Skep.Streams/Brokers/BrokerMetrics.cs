@@ -33,6 +33,11 @@ internal sealed class BrokerMetrics : IDisposable
             "skep.streams.faults", () => ByKind(broker.Faults.Total), description: "Faults that this broker has found since its start");
         _meter.CreateObservableCounter(
             "skep.streams.compactions", () => broker.Cleaner.Rounds, description: "Compaction rounds that this broker has completed");
+        _meter.CreateObservableCounter(
+            "skep.streams.throttled",
+            () => (broker.ProduceThrottle.Paused + broker.FetchThrottle.Paused).TotalSeconds,
+            "s",
+            "Pauses that quotas have imposed on this broker's clients");
         broker.Traffic.Durations = _meter.CreateHistogram(
             "skep.streams.request.duration", "s", "Time from reading a client's request to writing its response", tags: null, Buckets);
     }

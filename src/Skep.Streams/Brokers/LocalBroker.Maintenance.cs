@@ -68,6 +68,7 @@ internal sealed partial class LocalBroker
                 Try("the broker's timer", this, static broker => broker.Tick());
                 Volatile.Write(ref _tickBegan, 0);
             }),
+            Every(IsolationPeriod, "the check for isolation", CheckIsolation),
             Every(OrphanPeriod, "the check of open transactions", CheckOpenTransactions),
             Every(DiskPeriod, "retention", WatchDisk),
             Every(Scrubber.Period, "the scrubber", () => scrubber.Step(Now)),

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Linux;
 using Skep.Streams.Access;
 using Skep.Streams.Metadata;
+using Skep.Streams.Quotas;
 using Skep.Streams.Replication;
 using Skep.Streams.Sending;
 using Skep.Streams.Storage;
@@ -75,6 +76,14 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     public ICollection<Replica> Replicas => _replicas.Values;
 
     public string Directory => _options.Directory;
+
+    public bool UsesTls => _options.Tls is not null;
+
+    /// <summary>Applies the quotas of producers.</summary>
+    public QuotaThrottle ProduceThrottle { get; } = new(ClientQuotas.ProducerRate);
+
+    /// <summary>Applies the quotas of consumers.</summary>
+    public QuotaThrottle FetchThrottle { get; } = new(ClientQuotas.ConsumerRate);
 
     /// <summary>The size and the free space of the disk, as measured within the last second.</summary>
     public DiskCapacity Disk => _directory.Space.Capacity;

@@ -11,6 +11,9 @@ internal sealed class ManagersContact(TimeSpan maxSilence)
     private long _heard = Never;
     private long _staleUntil;
 
+    /// <summary>When the last message came; null before the first.</summary>
+    public TimeSpan? LastHeard => Volatile.Read(ref _heard) is not Never and var ticks ? TimeSpan.FromTicks(ticks) : null;
+
     /// <summary>Records a message from the managers.</summary>
     public void Hear(TimeSpan now)
     {

@@ -48,6 +48,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
 
     // The managers send a heartbeat every 400 ms, and fence a broker after 4 s. By then it has reached them through another manager.
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan FencingTime = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan MaxStartTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
@@ -101,6 +102,12 @@ internal sealed partial class ManagersLink : IAsyncDisposable
     /// <summary>Whether the managers may have fenced the broker, and given its partitions new leaders, without its knowledge.</summary>
     public bool MayBeFenced => !IsConnected || (_getsHeartbeats && !_contact.IsCurrent(Now));
 
+    /// <summary>How long the managers have been silent. Those of Skep 0.2.0 send no heartbeats, so their connection counts.</summary>
+    public TimeSpan Silence => (IsConnected && !_getsHeartbeats) || _contact.LastHeard is not { } heard ? TimeSpan.Zero : Now - heard;
+
+    /// <summary>Whether the managers have no quorum, or have fenced this broker by now.</summary>
+    public bool IsUnreachable => Silence >= FencingTime;
+
     private TimeSpan Now => _time.GetElapsedTime(0);
 
     public void Start() => _running = RunAsync(_ending.Token);
@@ -122,10 +129,11 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         await CallAsync(new KafkaCall { Query = query }) is { Verdict: not null } response ? response : null;
 
     /// <summary>Sends a request to the managers.</summary>
+    /// <param name="abandoned">Drops the request unless it is sent already. Later, it could undo what its client has done since.</param>
     /// <returns>null if they do not respond.</returns>
-    public async Task<KafkaAnswer?> CallAsync(KafkaCall call)
+    public async Task<KafkaAnswer?> CallAsync(KafkaCall call, CancellationToken abandoned = default)
     {
-        if (_calls.Count >= MaxWaiting)
+        if (_calls.Count >= MaxWaiting || (!IsConnected && IsUnreachable))
         {
             return null;
         }
@@ -134,6 +142,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         var pending = new PendingCall(call);
         _calls[call.Id] = pending;
         Send(new BrokerMessage { Call = call });
+        using CancellationTokenRegistration dropping = abandoned.Register(() => pending.Response.TrySetResult(null));
         try
         {
             // A client that joins a group waits for the other members, and has its own timeout.
@@ -145,6 +154,15 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         finally
         {
             _calls.TryRemove(call.Id, out _);
+        }
+    }
+
+    /// <summary>Gives up the requests in flight, so that their clients try another broker.</summary>
+    public void FailCalls()
+    {
+        foreach ((_, PendingCall pending) in _calls)
+        {
+            pending.Response.TrySetResult(null);
         }
     }
 
@@ -272,7 +290,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
 
     private void SendAgain()
     {
-        foreach (PendingCall pending in _calls.Values.OrderBy(static c => c.Call.Id))
+        foreach (PendingCall pending in _calls.Values.Where(static c => !c.Response.Task.IsCompleted).OrderBy(static c => c.Call.Id))
         {
             if (!pending.IsSent || pending.Call.Query is not null || Repeatable.Contains(pending.Call.ApiKey))
             {

@@ -72,9 +72,9 @@ internal sealed partial class Replica
     // Completes the result if the log takes no write now.
     private bool MayAppend(int bytes, short acks, Acknowledgement result, bool isMarker = false)
     {
-        if (_leader is not { } leader || _log.IsBusy)
+        if (_leader is not { } leader || IsIsolated || _log.IsBusy)
         {
-            result.Complete(_leader is null ? KafkaError.NotLeader : KafkaError.LeaderNotAvailable);
+            result.Complete(_leader is null || IsIsolated ? KafkaError.NotLeader : KafkaError.LeaderNotAvailable);
             return false;
         }
 

@@ -28,6 +28,11 @@ internal sealed partial class Replica
                 return;
             }
 
+            if (request.LeaderEpoch == leader.State.LeaderEpoch)
+            {
+                _lastFetches?[request.Broker] = _clock();
+            }
+
             // A follower that still has deleted records does not join the in-sync replicas.
             bool hasDeleted = request.LogStart >= Start;
             ReplicaResponse response = hasDeleted || leader.State.InSync.Contains(request.Broker)

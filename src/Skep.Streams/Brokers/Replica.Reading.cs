@@ -17,6 +17,9 @@ internal readonly record struct Records(short Error, long HighWatermark = -1, lo
 
     /// <summary>The aborted transactions among the records, for a read_committed consumer.</summary>
     public AbortedRange[]? Aborted { get; init; }
+
+    /// <summary>Whether the reader may have more records already, beyond its size limit or in the next segment.</summary>
+    public bool HasMore { get; init; }
 }
 
 internal sealed partial class Replica
@@ -33,7 +36,7 @@ internal sealed partial class Replica
     /// <param name="isStableOnly">Whether to stop at the last stable offset, and to list aborted transactions (read_committed).</param>
     public Records ReadCommitted(long offset, int maxBytes, int epoch, bool isFirst, bool mayBeDeposed = false, bool isStableOnly = false)
     {
-        // Some clients do not advance on a response that has only empty batches.
+        // Empty batches alone would cost a consumer a request.
         for (int reads = 1; ; reads++)
         {
             Records read = ReadOnce(offset, maxBytes, epoch, isFirst, mayBeDeposed, isStableOnly);
@@ -126,7 +129,7 @@ internal sealed partial class Replica
             }
         }
 
-        return none with { Buffer = buffer, Length = length };
+        return none with { Buffer = buffer, Length = length, HasMore = length > 0 && next < reading.Limit };
     }
 
     /// <summary>Finds an offset by a time, or by one of the protocol's special times.</summary>
@@ -197,7 +200,7 @@ internal sealed partial class Replica
     }
 
     private short CheckEpoch(int epoch) =>
-        _leader is null ? KafkaError.NotLeader
+        _leader is null || IsIsolated ? KafkaError.NotLeader
         : epoch == -1 || epoch == State!.LeaderEpoch ? (short)0
         : epoch < State.LeaderEpoch ? KafkaError.FencedLeaderEpoch : KafkaError.UnknownLeaderEpoch;
 

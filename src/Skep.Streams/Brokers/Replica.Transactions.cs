@@ -5,7 +5,16 @@ using Skep.Streams.Storage;
 namespace Skep.Streams.Brokers;
 
 /// <summary>Where the log stood before the coordinator was asked whether a producer's transaction includes the partition.</summary>
-internal sealed record VerificationGuard(long ProducerId, short ProducerEpoch, int LeaderEpoch, long Offset);
+internal sealed record VerificationGuard(long ProducerId, short ProducerEpoch, int LeaderEpoch, long Offset)
+{
+    /// <summary>The transaction's number, if the coordinator has told it.</summary>
+    public long? Number { get; init; }
+
+    /// <summary>
+    /// Whether a marker may have ended the transaction since. In version 2, the previous transaction's marker usually arrives meanwhile.
+    /// </summary>
+    public bool IsVoidedBy(LoggedMarker? last) => Number is { } number ? last?.Number >= number : last?.Offset >= Offset;
+}
 
 /// <summary>The partition's side of transactions.</summary>
 internal sealed partial class Replica
@@ -37,7 +46,9 @@ internal sealed partial class Replica
     {
         lock (_log.Gate)
         {
-            return _leader is null || _log.Transactions.Open.ContainsKey(producerId) || producerEpoch < _log.Producers.EpochOf(producerId)
+            // An open transaction of an earlier epoch is waiting for its marker.
+            short known = _log.Producers.EpochOf(producerId);
+            return _leader is null || producerEpoch < known || (producerEpoch == known && _log.Transactions.Open.ContainsKey(producerId))
                 ? null
                 : new VerificationGuard(producerId, producerEpoch, State!.LeaderEpoch, End);
         }
@@ -217,7 +228,7 @@ internal sealed partial class Replica
             : !batch.IsTransactional ? null
             : guard is not null && guard.LeaderEpoch != State!.LeaderEpoch
                 ? (KafkaError.NotLeader, "the leader changed while the transaction was verified")
-            : guard?.ProducerId != id || guard.ProducerEpoch != batch.ProducerEpoch || _log.Producers.LastMarker(id)?.Offset >= guard.Offset
+            : guard?.ProducerId != id || guard.ProducerEpoch != batch.ProducerEpoch || guard.IsVoidedBy(_log.Producers.LastMarker(id))
                 ? (KafkaError.InvalidTxnState, $"the transaction of producer {id} has ended, or does not include this partition")
             : null;
         if (refusal is var (error, message))

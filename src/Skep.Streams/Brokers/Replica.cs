@@ -287,6 +287,12 @@ internal sealed partial class Replica
         (_leader, _follower, _isMatched, _proposed, _announced, Refusal) = (null, null, false, null, null, null);
         _followers.Clear();
         _followerStarts.Clear();
+        (_lastFetches, IsIsolated) = (null, false);
+        EndWaits(error);
+    }
+
+    private void EndWaits(short error)
+    {
         foreach (Queue<Waiting> queue in (Queue<Waiting>[])[_waitingForAll, _waitingForDisk, _waitingForDeletion])
         {
             EndWhere(queue, 0, static (_, _) => true, error, null);

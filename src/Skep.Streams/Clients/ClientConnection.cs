@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.Streams.Brokers;
@@ -8,6 +9,7 @@ namespace Skep.Streams.Clients;
 /// <summary>
 /// A client's connection. Requests are pipelined: the next one starts while earlier ones wait, and responses are sent in request order.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and requests in flight read its token after the end.")]
 internal sealed class ClientConnection : FrameSender
 {
     /// <summary>The maximum request size, as in Kafka.</summary>
@@ -20,11 +22,14 @@ internal sealed class ClientConnection : FrameSender
     private readonly RequestRouter _router;
     private readonly LoginCalls _login;
     private readonly Queue<PendingResponse> _responses = [];
+    private readonly CancellationTokenSource _ended = new();
     private TaskCompletionSource? _capacity;
+    private long _throttledUntil;
     private Task _pause = Task.CompletedTask;
     private volatile bool _isClosed;
     private int _idleChecks;
     private ITimer? _silence;
+    private ITimer? _closing;
 
     /// <param name="router">Handles the requests.</param>
     /// <param name="login">Handles SASL requests.</param>
@@ -45,35 +50,47 @@ internal sealed class ClientConnection : FrameSender
     /// </summary>
     public long SeenIndex { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>Whether the client has sent its software's name in ApiVersions.</summary>
+    public bool NamesItsSoftware { get; set; }
+
+    /// <summary>Canceled when the client has gone, so that what it has asked for is not sent on any more.</summary>
+    public CancellationToken Ended => _ended.Token;
+
     /// <summary>Only the handler of Produce uses it, for one request at a time.</summary>
     public RefusedBatches Refused { get; } = new();
 
     /// <summary>Delays the next request until a task with its own timeout completes. The current frame stays valid that long.</summary>
     public void PauseUntil(Task task) => _pause = task;
 
+    /// <summary>Takes no request for a while, because the client has exceeded a quota.</summary>
+    /// <returns>The pause for the response, in milliseconds.</returns>
+    public int Throttle(TimeSpan pause)
+    {
+        if (pause > TimeSpan.Zero)
+        {
+            Volatile.Write(ref _throttledUntil, (_router.Now + pause).Ticks);
+        }
+
+        return (int)pause.TotalMilliseconds;
+    }
+
     /// <summary>Serves the client until it goes away.</summary>
     /// <exception cref="KafkaFormatException">The client violates the protocol.</exception>
     public async Task RunAsync(FrameReader frames, CancellationToken ct)
     {
-        while (!_isClosed && await frames.NextAsync(ct) is { } frame)
+        try
         {
-            Volatile.Write(ref _idleChecks, 0);
-            Interlocked.Exchange(ref _silence, null)?.Dispose();
-            if (!(_router.IsReady || await _router.WaitUntilReadyAsync().WaitAsync(ct)) || !Take(frame))
-            {
-                return;
-            }
-
-            if (_login.InProgress is { } login)
-            {
-                // The next request depends on the client's identity, and in the oldest versions so does its framing.
-                await login.WaitAsync(ct);
-            }
-
-            await _pause;
-            await WaitForCapacityAsync(ct);
+            await ServeAsync(frames, ct);
+        }
+        finally
+        {
+            _ended.Cancel();
         }
     }
+
+    /// <summary>Closes the connection once the responses that are complete have had time to leave.</summary>
+    public void CloseAfter(TimeSpan delay, TimeProvider time) =>
+        _closing ??= time.CreateTimer(static me => ((ClientConnection)me!).Close(), this, delay, Timeout.InfiniteTimeSpan);
 
     /// <summary>Closes the connection, for errors that the protocol cannot report.</summary>
     public void Close()
@@ -129,6 +146,33 @@ internal sealed class ClientConnection : FrameSender
     }
 
     protected override void OnBroken() => Close();
+
+    private async Task ServeAsync(FrameReader frames, CancellationToken ct)
+    {
+        while (!_isClosed && await frames.NextAsync(ct) is { } frame)
+        {
+            Volatile.Write(ref _idleChecks, 0);
+            Interlocked.Exchange(ref _silence, null)?.Dispose();
+            if (Volatile.Read(ref _throttledUntil) is > 0 and var until && TimeSpan.FromTicks(until) - _router.Now is { Ticks: > 0 } pause)
+            {
+                await Task.Delay(pause, _router.Time, ct);
+            }
+
+            if (!(_router.IsReady || await _router.WaitUntilReadyAsync().WaitAsync(ct)) || !Take(frame))
+            {
+                return;
+            }
+
+            if (_login.InProgress is { } login)
+            {
+                // The next request depends on the client's identity, and in the oldest versions so does its framing.
+                await login.WaitAsync(ct);
+            }
+
+            await _pause;
+            await WaitForCapacityAsync(ct);
+        }
+    }
 
     // Returns false if Kafka closes the connection: the API or its version is not served.
     private bool Take(Memory<byte> frame)

@@ -14,7 +14,7 @@ internal sealed class DescribeCalls(LocalBroker broker)
     {
         Results = [.. request.Resources.Select(r =>
         {
-            (short error, DescribedConfig[] configs) = Describe(response.Connection.Caller, r, request);
+            (short error, DescribedConfig[] configs) = Describe(response.Connection, r, request);
             return new DescribedResource
             {
                 ResourceType = r.ResourceType,
@@ -95,9 +95,10 @@ internal sealed class DescribeCalls(LocalBroker broker)
             })],
         };
 
-    private (short Error, DescribedConfig[] Configs) Describe(Caller caller, DescribeResource resource, DescribeConfigsRequest request)
+    private (short Error, DescribedConfig[] Configs) Describe(
+        ClientConnection connection, DescribeResource resource, DescribeConfigsRequest request)
     {
-        StreamsMetadata now = broker.Metadata;
+        (StreamsMetadata now, Caller caller) = (broker.Metadata, connection.Caller);
         (string name, string[]? keys) = (resource.ResourceName, resource.ConfigurationKeys);
         return resource.ResourceType switch
         {
@@ -108,8 +109,23 @@ internal sealed class DescribeCalls(LocalBroker broker)
             BrokerResource when !broker.Guard.May(caller, StreamsOperation.DescribeConfigs, StreamsResource.Cluster, Acl.ClusterName) =>
                 (KafkaError.ClusterAuthorizationFailed, []),
             BrokerResource when name.Length == 0 => (0, ConfigTexts.OfDefaultBroker(now, keys, request)),
-            BrokerResource => (0, ConfigTexts.OfBroker(now, keys, request)),
+            BrokerResource => (0, [.. ConfigTexts.OfBroker(now, keys, request), .. ConfigTexts.OfFlags(Flags(connection), keys)]),
             _ => (KafkaError.InvalidRequest, []),
         };
+    }
+
+    private (string Name, string? Value)[] Flags(ClientConnection connection)
+    {
+        (string host, int port) = new AddressBook(broker, connection.Peer).Here;
+        string scheme = (connection.Caller.User.Length > 0 ? "SASL_" : "") + (broker.UsesTls ? "SSL" : "PLAINTEXT");
+        string? rack = broker.Metadata.Brokers.GetValueOrDefault(broker.Self?.Id ?? 0)?.Start.Rack;
+        return
+        [
+            ("advertised.listeners", $"{scheme}://{(host.Contains(':') ? $"[{host}]" : host)}:{port}"),
+            ("broker.id", $"{broker.Self?.Id}"),
+            ("broker.rack", rack is "" ? null : rack),
+            ("log.dirs", broker.Directory),
+            ("node.id", $"{broker.Self?.Id}"),
+        ];
     }
 }

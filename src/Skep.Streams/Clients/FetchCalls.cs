@@ -21,6 +21,9 @@ internal sealed class FetchCalls(LocalBroker broker)
         AccessState access = broker.Metadata.Access;
         List<PartitionFetch> fetches = Find(request, pending);
         TimeSpan end = broker.Now + TimeSpan.FromMilliseconds(Math.Clamp(request.MaxWaitMs, 0, 60_000));
+        ClientConnection client = pending.Connection;
+        int quotaBytes = broker.FetchThrottle.BurstBytes(broker.Metadata.Quotas, client.Caller.User, client.ClientId);
+        int maxBytes = Math.Clamp(request.MaxBytes, 0, Math.Min(MaxBytes, quotaBytes));
         while (true)
         {
             if (!ReferenceEquals(access, broker.Metadata.Access))
@@ -34,7 +37,7 @@ internal sealed class FetchCalls(LocalBroker broker)
             var more = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             void Wake() => more.TrySetResult();
             Subscribe(fetches, Wake);
-            bool isEnough = Read(fetches, Math.Clamp(request.MaxBytes, 0, MaxBytes), Math.Max(request.MinBytes, 0));
+            bool isEnough = Read(fetches, maxBytes, Math.Max(request.MinBytes, 0));
             if (isEnough || left <= TimeSpan.Zero)
             {
                 Unsubscribe(fetches, Wake);
@@ -46,16 +49,21 @@ internal sealed class FetchCalls(LocalBroker broker)
             Unsubscribe(fetches, Wake);
         }
 
+        long bytes = 0;
         foreach (PartitionFetch each in fetches)
         {
+            bytes += each.Records.Length;
             if (each is { Replica: { } replica, Records: { Buffer: { } buffer } records })
             {
                 broker.Traffic.Of(replica.Id.Topic).Fetched(buffer.AsSpan(0, records.Length));
             }
         }
 
+        FetchResponse response = ToResponse(fetches, pending);
+        response.ThrottleTimeMs =
+            client.Throttle(broker.FetchThrottle.Charge(broker.Metadata.Quotas, client.Caller.User, client.ClientId, bytes, broker.Now));
         using var outgoing = Outgoing.Defer();
-        pending.Complete(ToResponse(fetches, pending), () => fetches.ForEach(static a => a.Return()));
+        pending.Complete(response, () => fetches.ForEach(static a => a.Return()));
     }
 
     private List<PartitionFetch> Find(FetchRequest request, PendingResponse pending)
@@ -112,7 +120,9 @@ internal sealed class FetchCalls(LocalBroker broker)
         {
             each.Read(Math.Min(each.Partition.MaxBytes, maxBytes - bytes), isFirst: bytes == 0, mayBeDeposed);
             bytes += each.Records.Length;
-            isOver |= each.Records.Error != 0;
+
+            // A wait cannot add to a response that its limits or a segment's end have cut short.
+            isOver |= each.Records.Error != 0 || each.Records.HasMore;
         }
 
         return isOver || bytes >= wanted;
@@ -154,8 +164,8 @@ internal sealed class FetchCalls(LocalBroker broker)
         {
             if (replica is not null)
             {
-                Records = replica.ReadCommitted(
-                    partition.FetchOffset, maxBytes, partition.CurrentLeaderEpoch, isFirst, mayBeDeposed, IsStableOnly);
+                Records = EmptyBatches.Omit(replica.ReadCommitted(
+                    partition.FetchOffset, maxBytes, partition.CurrentLeaderEpoch, isFirst, mayBeDeposed, IsStableOnly));
             }
         }
 
@@ -181,7 +191,7 @@ internal sealed class FetchCalls(LocalBroker broker)
                 LogStartOffset = Records.Start,
                 Records = Records.Buffer is { } buffer ? buffer.AsMemory(0, Records.Length) : ReadOnlyMemory<byte>.Empty,
             };
-            if (Records.Error is KafkaError.NotLeader or KafkaError.FencedLeaderEpoch && known is not null)
+            if (Records.Error is KafkaError.NotLeader or KafkaError.FencedLeaderEpoch && known is not null && replica?.IsIsolated != true)
             {
                 response.CurrentLeader = new FetchLeader
                 {

@@ -15,17 +15,23 @@ internal sealed class MetadataCalls(LocalBroker broker)
     private const short FirstVersionWithCreation = 4;
     private const short FirstVersionWithoutNames = 12;
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan FlushTime = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Lists the supported APIs. A client that uses a later version gets a version 0 response, and retries.</summary>
-    public static void Handle(PendingResponse pending, ApiVersionsRequest? request) => pending.Complete(request is null
-        ? new ApiVersionsResponse
+    public void Handle(PendingResponse pending, ApiVersionsRequest? request)
+    {
+        ApiVersionsResponse served = ServedApis.At(broker.Metadata.Level);
+        if (request is null)
         {
-            ErrorCode = KafkaError.UnsupportedVersion,
-            ApiKeys = [.. ServedApis.List.Where(static a => a.ApiKey == ApiKeys.ApiVersions)],
+            ApiVersionRange[] own = Array.FindAll(served.ApiKeys, static a => a.ApiKey == ApiKeys.ApiVersions);
+            pending.Complete(new ApiVersionsResponse { ErrorCode = KafkaError.UnsupportedVersion, ApiKeys = own });
+            return;
         }
-        : IsName(request.ClientSoftwareName, pending.Version) && IsName(request.ClientSoftwareVersion, pending.Version)
-            ? new ApiVersionsResponse { ApiKeys = ServedApis.List }
-            : new ApiVersionsResponse { ErrorCode = KafkaError.InvalidRequest });
+
+        pending.Connection.NamesItsSoftware |= request.ClientSoftwareName is { Length: > 0 };
+        bool isValid = IsName(request.ClientSoftwareName, pending.Version) && IsName(request.ClientSoftwareVersion, pending.Version);
+        pending.Complete(isValid ? served : new ApiVersionsResponse { ErrorCode = KafkaError.InvalidRequest });
+    }
 
     public async Task HandleAsync(PendingResponse pending, MetadataRequest request)
     {
@@ -68,11 +74,12 @@ internal sealed class MetadataCalls(LocalBroker broker)
             };
         }
 
-        IEnumerable<MetadataTopic> topics = wantsAll
-            ? now.Names.Values.Select(id => now.Topics[id])
+        MetadataTopic[] topics = wantsAll
+            ? [.. now.Names.Values.Select(id => now.Topics[id])
                 .Where(t => permissions.Allow(StreamsOperation.Describe, StreamsResource.Topic, t.Name))
-                .Select(t => Describe(now, t, request, permissions))
-            : request.Topics!.Select(Find);
+                .Select(t => Describe(now, t, request, permissions))]
+            : Array.ConvertAll(request.Topics!, Find);
+        bool isOutdated = broker.Managers.IsUnreachable && DisownIsolated(topics);
         using var outgoing = Outgoing.Defer();
         pending.Complete(new MetadataResponse
         {
@@ -80,9 +87,14 @@ internal sealed class MetadataCalls(LocalBroker broker)
                 static b => new MetadataBroker { NodeId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Rack })],
             ClusterId = self.ClusterId,
             ControllerId = self.Id,
-            Topics = [.. topics],
-            ClusterAuthorizedOperations = int.MinValue,
+            Topics = topics,
+            ClusterAuthorizedOperations = OnCluster(caller, request.IncludeClusterAuthorizedOperations),
         });
+        if (isOutdated && broker.IsCutOff)
+        {
+            // Clients prefer a broker to which they are connected, and would ask this one again.
+            pending.Connection.CloseAfter(FlushTime, broker.Time);
+        }
     }
 
     public void Handle(PendingResponse pending, DescribeClusterRequest request)
@@ -95,6 +107,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
             {
                 ClusterId = broker.Self?.ClusterId ?? "",
                 ControllerId = broker.Self?.Id ?? -1,
+                ClusterAuthorizedOperations = OnCluster(pending.Connection.Caller, request.IncludeClusterAuthorizedOperations),
                 Brokers = [.. new AddressBook(broker, pending.Connection.Peer).All.Select(
                     static b => new ClusterBroker { BrokerId = b.Id, Host = b.Host, Port = b.Port, Rack = b.Rack })],
             });
@@ -143,6 +156,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
             {
                 Name = name,
                 TopicId = topic.Id,
+                AuthorizedOperations = permissions.OperationsOn(StreamsResource.Topic, name),
                 Partitions = [.. Enumerable.Range(first, count).Select(i => Describe(now, topic.Partitions[i], i))],
             }];
             if (first + count < topic.Partitions.Length)
@@ -172,8 +186,8 @@ internal sealed class MetadataCalls(LocalBroker broker)
     {
         Name = topic.Name,
         TopicId = topic.Id,
-        AuthorizedOperations = !request.IncludeTopicAuthorizedOperations ? int.MinValue
-            : TopicOperations.Where(o => permissions.Allow(o, StreamsResource.Topic, topic.Name)).Sum(static o => 1 << (int)o),
+        AuthorizedOperations =
+            request.IncludeTopicAuthorizedOperations ? permissions.OperationsOn(StreamsResource.Topic, topic.Name) : int.MinValue,
         Partitions = [.. topic.Partitions.Select((p, i) => new MetadataPartition
         {
             Index = i,
@@ -199,11 +213,22 @@ internal sealed class MetadataCalls(LocalBroker broker)
         OfflineReplicas = Offline(now, state),
     };
 
-    private static readonly StreamsOperation[] TopicOperations =
-    [
-        StreamsOperation.Read, StreamsOperation.Write, StreamsOperation.Create, StreamsOperation.Delete, StreamsOperation.Alter,
-        StreamsOperation.Describe, StreamsOperation.DescribeConfigs, StreamsOperation.AlterConfigs,
-    ];
+    private int OnCluster(Caller caller, bool isRequested) =>
+        isRequested ? broker.Metadata.Access.Of(caller).OperationsOn(StreamsResource.Cluster, Acl.ClusterName) : int.MinValue;
+
+    // Shows no leader for the partitions that this broker has given up, and returns whether there are any.
+    private bool DisownIsolated(MetadataTopic[] topics)
+    {
+        List<MetadataPartition> isolated =
+        [
+            .. from topic in topics
+               from partition in topic.Partitions
+               where broker.Find(new(topic.TopicId, partition.Index)) is { IsIsolated: true }
+               select partition,
+        ];
+        isolated.ForEach(static partition => (partition.LeaderId, partition.ErrorCode) = (-1, KafkaError.LeaderNotAvailable));
+        return isolated.Count > 0;
+    }
 
     // The client gets the topic with its leader in this response, and need not poll for it.
     private async Task CreateMissingAsync(Caller caller, string[] names)

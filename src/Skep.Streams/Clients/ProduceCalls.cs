@@ -12,14 +12,16 @@ namespace Skep.Streams.Clients;
 /// <summary>Handles Produce.</summary>
 internal sealed class ProduceCalls(LocalBroker broker)
 {
-    private const short FirstVersionWithIds = 13;
+    private const short FirstVersionWithIds = 13, FirstVersionThatAddsPartitions = 12;
 
     /// <summary>Completes when the batches are appended or rejected. Later requests must wait, to keep the batches in order.</summary>
-    public Task HandleAsync(PendingResponse pending, ProduceRequest request)
+    /// <param name="bytes">The size of the request.</param>
+    public Task HandleAsync(PendingResponse pending, ProduceRequest request, int bytes)
     {
-        var call = new ProduceCall(broker, pending, request);
         long nowMs = broker.Time.GetUtcNow().ToUnixTimeMilliseconds();
         Caller caller = pending.Connection.Caller;
+        TimeSpan pause = broker.ProduceThrottle.Charge(broker.Metadata.Quotas, caller.User, pending.Connection.ClientId, bytes, broker.Now);
+        var call = new ProduceCall(broker, pending, request) { ThrottleTimeMs = pending.Connection.Throttle(pause) };
         TimeSpan expires = broker.Now + TimeSpan.FromMilliseconds(Math.Clamp(request.TimeoutMs, 1, int.MaxValue));
         foreach (ProduceTopic topic in request.Topics)
         {
@@ -88,6 +90,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
         (short error, string? message) = BatchCheck.Check(records.Span, call.Pending.Version, topic.Settings, nowMs);
         if (error != 0)
         {
+            part.RecordErrors = BatchCheck.FindRefusedRecords(records.Span, error, topic.Settings, nowMs);
             part.Complete(error, message);
             return;
         }
@@ -119,9 +122,10 @@ internal sealed class ProduceCalls(LocalBroker broker)
     {
         string id = call.Request.TransactionalId!;
         VerificationGuard? announced = batch.IsTransactional ? replica.TakeAnnounced(id, batch.ProducerId, batch.ProducerEpoch) : null;
+        bool addsPartitions = call.Pending.Version >= FirstVersionThatAddsPartitions && broker.Metadata.Level >= StreamsLevel.Fourth;
         if (batch.IsTransactional && announced is null && replica.BeginVerification(batch.ProducerId, batch.ProducerEpoch) is { } guard)
         {
-            (call.Verification ??= new(broker, id, expires)).Add(replica, records, guard, part);
+            (call.Verification ??= new(broker, id, addsPartitions, expires)).Add(replica, records, guard, part);
             return;
         }
 
@@ -150,6 +154,8 @@ internal sealed class ProduceCalls(LocalBroker broker)
         public PendingResponse Pending => pending;
 
         public ProduceRequest Request => request;
+
+        public int ThrottleTimeMs { get; init; }
 
         public WriteVerification? Verification { get; set; }
 
@@ -193,6 +199,7 @@ internal sealed class ProduceCalls(LocalBroker broker)
         {
             var response = new ProduceResponse
             {
+                ThrottleTimeMs = ThrottleTimeMs,
                 Responses = [.. Parts.GroupBy(static p => p.Topic).Select(t => new ProducedTopic
                 {
                     Name = t.Key.Name,
@@ -224,6 +231,8 @@ internal sealed class ProduceCalls(LocalBroker broker)
 
         public ProducePartition Partition { get; }
 
+        public ProduceRecordError[] RecordErrors { get; set; } = [];
+
         public ProducedPartition ToResponse(LocalBroker broker)
         {
             var response = new ProducedPartition
@@ -231,11 +240,13 @@ internal sealed class ProduceCalls(LocalBroker broker)
                 Index = Partition.Index,
                 ErrorCode = Error,
                 ErrorMessage = Message,
+                RecordErrors = RecordErrors,
                 BaseOffset = Error == 0 ? BaseOffset : -1,
                 LogAppendTimeMs = Error == 0 ? BrokerTimeMs : -1,
                 LogStartOffset = LogStart,
             };
-            if (Error == KafkaError.NotLeader && (broker.Metadata.Find(Topic.Name) ?? broker.Metadata.Find(Topic.TopicId)) is { } topic)
+            if (Error == KafkaError.NotLeader && (broker.Metadata.Find(Topic.Name) ?? broker.Metadata.Find(Topic.TopicId)) is { } topic
+                && topic.Partitions[Partition.Index].Leader != broker.Self?.Id)
             {
                 response.CurrentLeader = new ProduceLeader
                 {

@@ -36,6 +36,8 @@ internal sealed class RequestRouter(LocalBroker broker)
     /// <summary>The broker's clock.</summary>
     public TimeSpan Now => broker.Now;
 
+    public TimeProvider Time => broker.Time;
+
     private bool HasTransactions => broker.Metadata.Level >= StreamsLevel.Third;
 
     /// <summary>Measures a request whose response has been written.</summary>
@@ -54,7 +56,7 @@ internal sealed class RequestRouter(LocalBroker broker)
         {
             case ApiKeys.Produce:
                 response.Connection.PauseUntil(
-                    CloseIfFailedAsync(response, _produce.HandleAsync(response, ProduceRequest.Read(ref reader, version))));
+                    CloseIfFailedAsync(response, _produce.HandleAsync(response, ProduceRequest.Read(ref reader, version), frame.Length)));
                 break;
             case ApiKeys.Fetch:
                 _ = CloseIfFailedAsync(response, _fetch.HandleAsync(response, FetchRequest.Read(ref reader, version)));
@@ -72,7 +74,7 @@ internal sealed class RequestRouter(LocalBroker broker)
                 response.Complete(new ListGroupsResponse { Groups = [] });
                 break;
             case ApiKeys.ApiVersions:
-                MetadataCalls.Handle(response, isKnown ? ApiVersionsRequest.Read(ref reader, version) : null);
+                _metadata.Handle(response, isKnown ? ApiVersionsRequest.Read(ref reader, version) : null);
                 break;
             case ApiKeys.DeleteRecords:
                 _ = CloseIfFailedAsync(response, _offsets.HandleAsync(response, DeleteRecordsRequest.Read(ref reader, version)));
@@ -143,10 +145,9 @@ internal sealed class RequestRouter(LocalBroker broker)
             User = response.Connection.Caller.User,
             SeenIndex = response.Connection.SeenIndex,
         };
-        if (await broker.Managers.CallAsync(call) is not { Body.IsEmpty: false } message)
+        if (await broker.Managers.CallAsync(call, response.Connection.Ended) is not { Body.IsEmpty: false } message)
         {
-            // The client reconnects and retries.
-            response.Connection.Close();
+            Refuse(response, call);
             return;
         }
 
@@ -162,5 +163,29 @@ internal sealed class RequestRouter(LocalBroker broker)
 
         using var outgoing = Outgoing.Defer();
         response.Complete(message.Body.Memory);
+    }
+
+    private static void Refuse(PendingResponse response, KafkaCall call)
+    {
+        IKafkaStructure? refusal = null;
+        try
+        {
+            refusal = CoordinatorRefusal.For(call);
+        }
+        catch (KafkaFormatException)
+        {
+            // The managers could not read it either.
+        }
+
+        using var outgoing = Outgoing.Defer();
+        if (refusal is null)
+        {
+            // The client reconnects and retries.
+            response.Connection.Close();
+        }
+        else
+        {
+            response.Complete(refusal);
+        }
     }
 }

@@ -11,9 +11,15 @@ namespace Skep.Streams.Clients;
 /// The batches of a Produce request that would open a transaction in their partitions. The coordinator must confirm that the transaction
 /// includes these partitions (KIP-890): no marker would follow a batch that arrives after its transaction has ended.
 /// </summary>
-internal sealed class WriteVerification(LocalBroker broker, string transactionalId, TimeSpan expires)
+/// <param name="addsPartitions">Whether the coordinator is to add the partitions, as in transaction version 2.</param>
+internal sealed class WriteVerification(LocalBroker broker, string transactionalId, bool addsPartitions, TimeSpan expires)
 {
-    private readonly TransactionQuery _query = new() { Kind = TransactionQuery.Types.Kind.Verify, Id = transactionalId };
+    private readonly TransactionQuery _query = new()
+    {
+        Kind = addsPartitions ? TransactionQuery.Types.Kind.Add : TransactionQuery.Types.Kind.Verify,
+        Id = transactionalId,
+    };
+
     private readonly List<(Replica Replica, Memory<byte> Batch, VerificationGuard Guard, Acknowledgement Result)> _writes = [];
 
     public void Add(Replica replica, Memory<byte> batch, VerificationGuard guard, Acknowledgement result)
@@ -43,6 +49,7 @@ internal sealed class WriteVerification(LocalBroker broker, string transactional
             switch ((short)response.Verdict.Errors[i])
             {
                 case 0:
+                    guard = addsPartitions ? guard with { Number = response.Verdict.Number } : guard;
                     replica.Append(batch, acks: -1, expires, result, broker.Managers.MayBeFenced, guard);
                     if (result.Error == KafkaError.InvalidTxnState
                         || (replica.Leads && result.Error is KafkaError.NotLeader or KafkaError.LeaderNotAvailable))
@@ -59,6 +66,9 @@ internal sealed class WriteVerification(LocalBroker broker, string transactional
                     break;
                 case KafkaError.ProducerFenced:
                     result.Complete(KafkaError.InvalidProducerEpoch, "the transaction has timed out, or another producer has its id");
+                    break;
+                case KafkaError.PolicyViolation:
+                    result.Complete(KafkaError.PolicyViolation, "the transaction has too many partitions");
                     break;
                 case var error:
                     result.Complete(error, "the producer has no open transaction that includes this partition");

@@ -24,7 +24,7 @@ internal enum GroupPhase
 /// A consumer group as its coordinator sees it, by Kafka's classic protocol: the members join, their leader assigns the partitions, and the
 /// group distributes the assignments. It has no clock and does no I/O; its owner stores <see cref="ToState"/> before an assignment counts.
 /// </summary>
-internal sealed partial class ConsumerGroup(string id)
+internal sealed partial class ConsumerGroup(string id) : IGroup
 {
     private const int MaxMembers = 10_000;
 
@@ -56,8 +56,17 @@ internal sealed partial class ConsumerGroup(string id)
 
     public IReadOnlyCollection<Member> Members => _members.Values;
 
-    /// <summary>Whether it has never had a member, and none is about to join: it was only looked up.</summary>
-    public bool IsUnused => Generation == 0 && _members.Count == 0 && _expected.Count == 0;
+    public int MemberCount => _members.Count;
+
+    public string StateName => Phase.ToString();
+
+    public bool IsStable => Phase == GroupPhase.Stable;
+
+    /// <summary>Whether it has no member, and none is about to join.</summary>
+    public bool IsVacant => _members.Count == 0 && _expected.Count == 0;
+
+    /// <summary>Whether it has never had a member either: it was only looked up.</summary>
+    public bool IsUnused => Generation == 0 && IsVacant;
 
     /// <summary>The topics that its members subscribe to; null if they are not consumers, so that this is unknown.</summary>
     public HashSet<string>? SubscribedTopics => _members.Count > 0 && ProtocolType != Subscription.ProtocolType
@@ -131,7 +140,6 @@ internal sealed partial class ConsumerGroup(string id)
         return Phase == GroupPhase.PreparingRebalance ? KafkaError.RebalanceInProgress : (short)0;
     }
 
-    /// <summary>Whether a member may commit offsets. Without members anyone may.</summary>
     public short CheckCommit(string memberId, string? instance, int generation, TimeSpan now)
     {
         if (generation < 0 && memberId.Length == 0)
@@ -148,7 +156,6 @@ internal sealed partial class ConsumerGroup(string id)
         return Phase == GroupPhase.CompletingRebalance ? KafkaError.RebalanceInProgress : (short)0;
     }
 
-    /// <summary>Checks the consumer that a transaction commits offsets for. Older producers name none, and are not checked.</summary>
     public short CheckTransactionalCommit(string memberId, string? instance, int generation) =>
         generation < 0 && memberId.Length == 0 ? (short)0 : Check(memberId, instance, generation, out _);
 

@@ -16,7 +16,7 @@ internal sealed partial class GroupCoordinator
         const int MaxInOne = 250;
         foreach (CommittedOffset[] some in offsets.Chunk(MaxInOne))
         {
-            short error = With(group, static g => g.Members.Count > 0 ? KafkaError.NonEmptyGroup : (short)0);
+            short error = Check(group, static g => g.MemberCount > 0 ? KafkaError.NonEmptyGroup : (short)0);
             error = error != 0 ? error
                 : await ProposeAsync(new GroupCommand { Offsets = new OffsetCommits { Group = group, Offsets = { some } } });
             if (error != 0)

@@ -1,4 +1,5 @@
 using Skep.Kafka;
+using Skep.Streams.Groups.Assigned;
 using Skep.Streams.Metadata;
 using Skep.Streams.Storage;
 using Skep.V1;
@@ -13,7 +14,7 @@ internal sealed partial class GroupCoordinator
     {
         const short FirstVersionWithIds = 10;
         short error = request.GroupId.Length == 0 ? KafkaError.InvalidGroupId
-            : With(request.GroupId, g => g.CheckCommit(request.MemberId, request.GroupInstanceId, request.GenerationId, Now));
+            : Check(request.GroupId, g => g.CheckCommit(request.MemberId, request.GroupInstanceId, request.GenerationId, Now));
         StreamsMetadata topics = metadata();
         var commits = new OffsetCommits { Group = request.GroupId };
         var response = new OffsetCommitResponse
@@ -53,7 +54,7 @@ internal sealed partial class GroupCoordinator
     {
         lock (_gate)
         {
-            short error = With(
+            short error = Check(
                 request.GroupId, g => g.CheckTransactionalCommit(request.MemberId, request.GroupInstanceId, request.GenerationId));
             return error == 0 ? propose() : Task.FromResult(error);
         }
@@ -104,7 +105,7 @@ internal sealed partial class GroupCoordinator
             Groups = [.. request.Groups.Select(g => new OffsetGroup
             {
                 GroupId = g.GroupId,
-                ErrorCode = error,
+                ErrorCode = error != 0 || g is not { MemberId: not null, MemberEpoch: >= 0 } ? error : CheckFetch(g),
                 Topics = Offsets(
                     topics,
                     g.GroupId,
@@ -122,7 +123,7 @@ internal sealed partial class GroupCoordinator
     {
         HashSet<string>? subscribed = null;
         short error = !table.Groups.ContainsKey(request.GroupId) ? KafkaError.GroupIdNotFound
-            : With(request.GroupId, g => (subscribed = g.SubscribedTopics) is null ? KafkaError.NonEmptyGroup : (short)0);
+            : Check(request.GroupId, g => (subscribed = g.SubscribedTopics) is null ? KafkaError.NonEmptyGroup : (short)0);
         var response = new OffsetDeleteResponse { ErrorCode = error };
 
         // A command without partitions would delete the offsets of all.
@@ -183,6 +184,10 @@ internal sealed partial class GroupCoordinator
         });
         return 0;
     }
+
+    private short CheckFetch(OffsetsGroup request) => Check(
+        request.GroupId,
+        group => (group as AssignedGroup)?.CheckEpoch(request.MemberId!, request.MemberEpoch) ?? 0);
 
     // Without a list of topics, all that the group has committed.
     private OffsetGroupTopic[] Offsets(

@@ -21,12 +21,12 @@ internal sealed partial class GroupCoordinator
 
     private ConsumerGroupRow Row(string id, StoredGroup stored)
     {
-        (GroupPhase phase, int members) = MembersOf(id, stored);
+        (string state, int members) = MembersOf(id, stored);
         IEnumerable<string?> topics = stored.Offsets.Keys.Select(static p => p.Topic).Distinct().Select(t => metadata().Find(t)?.Name);
         return new()
         {
             Id = id,
-            State = phase.ToString(),
+            State = state,
             Members = (uint)members,
             Topics = { topics.OfType<string>().Order(StringComparer.Ordinal).Take(MaxTopicsNamed) },
             Partitions = (uint)stored.Offsets.Count,
@@ -35,13 +35,17 @@ internal sealed partial class GroupCoordinator
         };
     }
 
-    private (GroupPhase Phase, int Members) MembersOf(string id, StoredGroup stored)
+    private (string State, int Members) MembersOf(string id, StoredGroup stored)
     {
         lock (_gate)
         {
-            return _groups.TryGetValue(id, out ConsumerGroup? group) ? (group.Phase, group.Members.Count)
-                : stored.State is { Members.Count: > 0 and var members } ? (GroupPhase.Stable, members)
-                : (GroupPhase.Empty, 0);
+            if (((IGroup?)_assigned.GetValueOrDefault(id)?.Group ?? _groups.GetValueOrDefault(id)) is { } group)
+            {
+                return (group.StateName, group.MemberCount);
+            }
+
+            int members = stored.State is { } state ? state.Members.Count + state.AssignedMembers.Count : 0;
+            return (members > 0 ? nameof(GroupPhase.Stable) : nameof(GroupPhase.Empty), members);
         }
     }
 }

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Skep.Kafka;
 using Skep.Raft;
+using Skep.Streams.Groups.Assigned;
 using Skep.Streams.Metadata;
 using Skep.Streams.Storage;
 using Skep.V1;
@@ -14,8 +15,6 @@ namespace Skep.Streams.Groups;
 /// <param name="table">The groups in the log.</param>
 internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMetadata> metadata, TimeProvider time)
 {
-    private const string OnlyType = "classic";
-
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ConsumerGroup> _groups = [];
     private readonly long _start = time.GetTimestamp();
@@ -48,6 +47,8 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
                     _groups.Remove(group.Id);
                 }
             }
+
+            TickAssigned();
         }
     }
 
@@ -60,7 +61,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
             lock (_gate)
             {
                 expired = Leads() && table.Groups.TryGetValue(id, out StoredGroup? stored)
-                    ? OffsetExpiry.Of(stored, _groups.GetValueOrDefault(id) ?? Load(id), metadata(), WallMs)
+                    ? OffsetExpiry.Of(stored, Peek(id), metadata(), WallMs)
                     : [];
             }
 
@@ -77,9 +78,10 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
         var respond = new TaskCompletionSource<JoinGroupResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
-            if (!Leads())
+            short error = Leads() ? ReleaseAssigned(request.GroupId) : KafkaError.NotCoordinator;
+            if (error != 0)
             {
-                return Task.FromResult(new JoinGroupResponse { ErrorCode = KafkaError.NotCoordinator });
+                return Task.FromResult(new JoinGroupResponse { ErrorCode = error });
             }
 
             ConsumerGroup group = Get(request.GroupId);
@@ -138,40 +140,33 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
 
     public ListGroupsResponse List(ListGroupsRequest request)
     {
-        if (All() is not { } all)
+        lock (_gate)
         {
-            return new ListGroupsResponse { ErrorCode = KafkaError.NotCoordinator };
-        }
+            if (!Leads())
+            {
+                return new ListGroupsResponse { ErrorCode = KafkaError.NotCoordinator };
+            }
 
-        return new ListGroupsResponse
-        {
-            Groups = [.. all.Where(g => IsWanted(request.StatesFilter, g.Phase.ToString()) && IsWanted(request.TypesFilter, OnlyType))
-                .Select(static g => new ListedGroup
+            IEnumerable<ListedGroup> all =
+                from id in table.Groups.Keys.Union(_groups.Keys).Union(_assigned.Keys).Where(Exists).Order(StringComparer.Ordinal)
+                let known = Peek(id)
+                select new ListedGroup
                 {
-                    GroupId = g.Id,
-                    ProtocolType = g.ProtocolType,
-                    State = g.Phase.ToString(),
-                    Type = OnlyType,
-                })],
-        };
+                    GroupId = id,
+                    ProtocolType = (known as ConsumerGroup)?.ProtocolType ?? Subscription.ProtocolType,
+                    State = known.StateName,
+                    Type = known is ConsumerGroup ? "classic" : "consumer",
+                };
+            return new() { Groups = [.. all.Where(g => IsWanted(request.StatesFilter, g.State) && IsWanted(request.TypesFilter, g.Type))] };
+        }
     }
 
     public DescribeGroupsResponse Describe(DescribeGroupsRequest request, short version)
     {
-        const short FirstVersionWithNotFound = 6;
-        List<ConsumerGroup>? all = All();
-        return new DescribeGroupsResponse
+        lock (_gate)
         {
-            Groups = [.. request.Groups.Select(id => all?.Find(g => g.Id == id) is { } group ? Describe(group) : new DescribedGroup
-            {
-                GroupId = id,
-                State = "Dead",
-                ErrorCode = all is null ? KafkaError.NotCoordinator
-                    : version >= FirstVersionWithNotFound ? KafkaError.GroupIdNotFound
-                    : (short)0,
-                ErrorMessage = all is null ? null : $"there is no group '{id}'",
-            })],
-        };
+            return new DescribeGroupsResponse { Groups = Array.ConvertAll(request.Groups, id => Describe(id, version)) };
+        }
     }
 
     public async Task<DeleteGroupsResponse> DeleteAsync(DeleteGroupsRequest request)
@@ -180,7 +175,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
         foreach (string id in request.Groups)
         {
             short error = !table.Groups.ContainsKey(id) ? KafkaError.GroupIdNotFound
-                : With(id, static g => g.Members.Count > 0 ? KafkaError.NonEmptyGroup : (short)0);
+                : Check(id, static g => g.MemberCount > 0 ? KafkaError.NonEmptyGroup : (short)0);
             results.Add(new DeletedGroup
             {
                 GroupId = id,
@@ -215,13 +210,34 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
     private static bool IsWanted(string[]? filter, string value) =>
         filter is not { Length: > 0 } || filter.Contains(value, StringComparer.OrdinalIgnoreCase);
 
-    // All groups by name; null if another manager is the coordinator.
-    private List<ConsumerGroup>? All()
+    private DescribedGroup Describe(string id, short version)
+    {
+        const short FirstVersionWithNotFound = 6;
+        if (!Leads())
+        {
+            return new() { GroupId = id, State = "Dead", ErrorCode = KafkaError.NotCoordinator };
+        }
+
+        if (!Exists(id))
+        {
+            short error = version >= FirstVersionWithNotFound ? KafkaError.GroupIdNotFound : (short)0;
+            return new() { GroupId = id, State = "Dead", ErrorCode = error, ErrorMessage = $"there is no group '{id}'" };
+        }
+
+        return FindAssigned(id) is { } live ? AssignedGroupView.DescribeAsClassic(live.Group, metadata()) : Describe(Get(id));
+    }
+
+    private bool Exists(string id) =>
+        table.Groups.ContainsKey(id) || _assigned.ContainsKey(id) || _groups.GetValueOrDefault(id) is { IsUnused: false };
+
+    // The group of either protocol. A classic one that is not in memory stays out of it.
+    private IGroup Peek(string id) => (IGroup?)FindAssigned(id)?.Group ?? _groups.GetValueOrDefault(id) ?? Load(id);
+
+    private short Check(string id, Func<IGroup, short> check)
     {
         lock (_gate)
         {
-            return !Leads() ? null : [.. table.Groups.Keys.Union(_groups.Values.Where(static g => !g.IsUnused).Select(static g => g.Id))
-                .Order(StringComparer.Ordinal).Select(Get)];
+            return Leads() ? check(Peek(id)) : KafkaError.NotCoordinator;
         }
     }
 
@@ -269,6 +285,7 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
         }
 
         _groups.Clear();
+        ResignAssigned();
         if (term is null)
         {
             return false;
@@ -280,6 +297,10 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
             if (group.State is { Members.Count: > 0 })
             {
                 Get(id);
+            }
+            else if (group.State is { AssignedMembers.Count: > 0 })
+            {
+                FindAssigned(id);
             }
         }
 
@@ -309,6 +330,8 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
         lock (_gate)
         {
             _groups.Remove(id);
+            _assigned.Remove(id, out LiveGroup? live);
+            live?.Error = KafkaError.CoordinatorLoadInProgress;
         }
 
         return await ProposeAsync(new GroupCommand { Delete = id });

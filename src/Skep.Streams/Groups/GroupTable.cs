@@ -120,7 +120,7 @@ internal sealed class GroupTable : IStateMachine
     // The later write wins, as in Kafka: a transaction that commits after a reset of its group's offsets does not undo the reset.
     private static TransactionTable WithoutSuperseded(CoordinatorState state, GroupCommand command) =>
         !state.Transactions.Active.IsEmpty && command.Offsets is { Offsets: [{ IsMirrored: false }, ..] } reset
-        && state.Groups.GetValueOrDefault(reset.Group)?.State is null or { Members.Count: 0 }
+        && state.Groups.GetValueOrDefault(reset.Group)?.State is null or { Members.Count: 0, AssignedMembers.Count: 0 }
             ? state.Transactions.WithoutPendingOffsets(reset)
             : state.Transactions;
 
@@ -138,6 +138,9 @@ internal sealed class GroupTable : IStateMachine
                     Offsets = group.Offsets.SetItems(command.Offsets.Offsets.Select(
                         static o => KeyValuePair.Create(new PartitionId(Wire.Id(o.Topic), o.Index), o))),
                 });
+            case GroupCommand.CommandOneofCase.Assigned:
+                StoredGroup before = groups.GetValueOrDefault(command.Assigned.Group, StoredGroup.New);
+                return groups.SetItem(command.Assigned.Group, before with { State = With(before.State, command.Assigned) });
             case GroupCommand.CommandOneofCase.Delete:
                 return groups.Remove(command.Delete);
             case GroupCommand.CommandOneofCase.DeleteOffsets:
@@ -146,6 +149,20 @@ internal sealed class GroupTable : IStateMachine
                 // A command from a later version.
                 return groups;
         }
+    }
+
+    private static GroupState With(GroupState? before, AssignedGroupChange change)
+    {
+        HashSet<string> replaced = [.. change.Removed, .. change.Members.Select(static member => member.Id)];
+        return new()
+        {
+            Id = change.Group,
+            Generation = change.Epoch,
+            ProtocolType = Subscription.ProtocolType,
+            EmptySinceMs = change.EmptySinceMs,
+            IsAssigned = true,
+            AssignedMembers = { (before?.AssignedMembers ?? []).Where(member => !replaced.Contains(member.Id)), change.Members },
+        };
     }
 
     private static ImmutableDictionary<string, StoredGroup> Without(ImmutableDictionary<string, StoredGroup> groups, DeletedOffsets deleted)

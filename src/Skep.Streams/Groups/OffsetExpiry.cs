@@ -11,10 +11,10 @@ internal static class OffsetExpiry
     /// <param name="group">The group as its coordinator sees it.</param>
     /// <param name="metadata">The topics, and the retention.</param>
     /// <param name="nowMs">The time, in milliseconds since 1970.</param>
-    public static GroupCommand[] Of(StoredGroup stored, ConsumerGroup group, StreamsMetadata metadata, long nowMs)
+    public static GroupCommand[] Of(StoredGroup stored, IGroup group, StreamsMetadata metadata, long nowMs)
     {
         long oldest = nowMs - (long)metadata.Defaults.OffsetsRetention.TotalMilliseconds;
-        if (group.Members.Count == 0)
+        if (group.MemberCount == 0)
         {
             bool isOver = (stored.State is not { } state || (state.EmptySinceMs > 0 && state.EmptySinceMs < oldest))
                 && stored.Offsets.Values.All(o => o.TimeMs < oldest);
@@ -22,7 +22,7 @@ internal static class OffsetExpiry
         }
 
         // A group with members keeps the offsets of its topics however old they are.
-        return group.Phase != GroupPhase.Stable || group.SubscribedTopics is not { } subscribed ? [] :
+        return !group.IsStable || group.SubscribedTopics is not { } subscribed ? [] :
         [
             .. stored.Offsets.Values
                 .Where(o => o.TimeMs < oldest && metadata.Find(Wire.Id(o.Topic)) is { } topic && !subscribed.Contains(topic.Name))

@@ -19,6 +19,11 @@ internal sealed class AccessCalls(
 
     private Task _lastCredentialChange = Task.CompletedTask;
 
+    // Tools take Kafka's error for a cluster without an authorizer to mean that there are no ACLs to show.
+    private Outcome Denial => metadata().Access is { Users.IsEmpty: true, Acls.IsEmpty: true, IsClosed: false }
+        ? new(KafkaError.SecurityDisabled, "the cluster has no users: add one with swarmctl user add")
+        : new(KafkaError.ClusterAuthorizationFailed, Refused);
+
     /// <summary>Handles a request; null if it belongs to another API.</summary>
     public async Task<ReadOnlyMemory<byte>?> HandleAsync(KafkaCall call)
     {
@@ -40,7 +45,7 @@ internal sealed class AccessCalls(
     {
         if (!guard.MayDescribeAccess(caller))
         {
-            return new DescribeAclsResponse { ErrorCode = KafkaError.ClusterAuthorizationFailed, ErrorMessage = Refused, Resources = [] };
+            return new DescribeAclsResponse { ErrorCode = Denial.Error, ErrorMessage = Denial.Message, Resources = [] };
         }
 
         var filter = new AclFilter
@@ -84,7 +89,7 @@ internal sealed class AccessCalls(
                 ? "expected a literal or prefixed name, and a permission that allows or denies"
                 : requested.Principal[UserPrefix.Length..] is var user and not Acl.All ? UserNames.Validate(user)
                 : null;
-            Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
+            Outcome outcome = !may ? Denial
                 : refusal is not null ? new Outcome(KafkaError.InvalidRequest, refusal)
                 : await AddAsync(ToAcl(requested));
             created.Add(new AclCreated { ErrorCode = outcome.Error, ErrorMessage = outcome.Message });
@@ -100,7 +105,7 @@ internal sealed class AccessCalls(
         foreach (AclFilter filter in request.Filters)
         {
             Acl[] matching = may ? [.. Matching(filter)] : [];
-            Outcome outcome = !may ? new Outcome(KafkaError.ClusterAuthorizationFailed, Refused)
+            Outcome outcome = !may ? Denial
                 : matching.Length == 0 ? default
                 : await ChangeAsync(new ChangeStreamsRightsRequest { Remove = { matching.Select(static r => r.ToMessage()) } });
             deleted.Add(new AclsDeleted

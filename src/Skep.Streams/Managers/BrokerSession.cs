@@ -182,6 +182,12 @@ internal sealed class BrokerSession : IDisposable
                 StatusCode.FailedPrecondition, "this broker would delete the records of compacted topics: upgrade Skep on this node"));
         }
 
+        if (start.Level < StreamsLevel.Fourth && _managers.FindUseOfFourthLevel() is { } feature)
+        {
+            throw new RpcException(new Status(
+                StatusCode.FailedPrecondition, $"the cluster uses {feature}, which this broker lacks: upgrade Skep on this node"));
+        }
+
         if (start.HasFailed)
         {
             // It stays connected, so that the status can show its faults.
@@ -240,6 +246,9 @@ internal sealed class BrokerSession : IDisposable
                 break;
             case BrokerMessage.MessageOneofCase.InSync:
                 _ = ChangeInSyncAsync(message.InSync);
+                break;
+            case BrokerMessage.MessageOneofCase.Call when !_isStopping && !IsAlive:
+                // The request has waited in the network while the broker was fenced, and its client has moved on.
                 break;
             case BrokerMessage.MessageOneofCase.Call:
                 _ = HandleAsync(message.Call);

@@ -39,6 +39,11 @@ internal static class DefaultsChange
             : now.Level < StreamsLevel.Second
             ? "cluster defaults can be changed once all managers and brokers run Skep 0.3 or later: finish the upgrade, and try again"
             : null;
+        if (change.Set.Keys.FirstOrDefault(ClusterDefaults.NeedsFourthLevel) is { } recent)
+        {
+            refusal ??= StreamsLevel.WhyBelowFourth(now, recent);
+        }
+
         return refusal is null ? (change, default) : (null, new Outcome(KafkaError.InvalidRequest, refusal));
     }
 
@@ -57,6 +62,11 @@ internal static class DefaultsChange
         }
 
         ClusterDefaults after = before.With(change);
+        if (after.ConsumerHeartbeatMs >= after.ConsumerSessionTimeout.TotalMilliseconds)
+        {
+            return $"group.consumer.heartbeat.interval.ms ({after.ConsumerHeartbeatMs}) must be below group.consumer.session.timeout.ms";
+        }
+
         return after.MinSessionTimeoutMs <= after.MaxSessionTimeoutMs ? null
             : $"group.min.session.timeout.ms ({after.MinSessionTimeoutMs}) must not exceed group.max.session.timeout.ms "
                 + $"({after.MaxSessionTimeoutMs})";

@@ -51,7 +51,7 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
                     : new SyncGroupResponse { ErrorCode = No };
                 break;
             case ApiKeys.DescribeGroups:
-                reply = Describe(Call.Read<DescribeGroupsRequest>(call), version, May);
+                reply = Describe(caller, Call.Read<DescribeGroupsRequest>(call), version);
                 break;
             case ApiKeys.ListGroups:
                 // Groups that a client may not describe are omitted, not denied.
@@ -83,11 +83,16 @@ internal sealed class GroupCalls(GroupCoordinator groups, Func<StreamsMetadata> 
         return Call.Write(reply, version);
     }
 
-    private DescribeGroupsResponse Describe(DescribeGroupsRequest request, short version, Func<StreamsOperation, string, bool> may)
+    private DescribeGroupsResponse Describe(Caller caller, DescribeGroupsRequest request, short version)
     {
-        string[] hidden = [.. request.Groups.Where(g => !may(StreamsOperation.Describe, g))];
+        string[] hidden = [.. request.Groups.Where(g => !guard.May(caller, StreamsOperation.Describe, StreamsResource.Group, g))];
         request.Groups = [.. request.Groups.Except(hidden)];
         DescribeGroupsResponse response = groups.Describe(request, version);
+        foreach (DescribedGroup group in response.Groups.Where(g => request.IncludeAuthorizedOperations && g.ErrorCode == 0))
+        {
+            group.AuthorizedOperations = metadata().Access.Of(caller).OperationsOn(StreamsResource.Group, group.GroupId);
+        }
+
         response.Groups =
         [
             .. response.Groups,

@@ -58,7 +58,7 @@ public static class RestoredStreams
     private static TransactionalProducer Fenced(TransactionalProducer entry, HashSet<PartitionKey> partitions)
     {
         TransactionalProducer fenced = entry.Clone();
-        (fenced.Producer.Epoch, fenced.Previous, fenced.Open) = (TransactionRules.FinalEpoch, null, null);
+        (fenced.Producer.Epoch, fenced.Previous, fenced.Ended, fenced.Open) = (TransactionRules.FinalEpoch, null, null, null);
         fenced.Decided?.Partitions.Clear();
         fenced.Decided?.Partitions.AddRange(entry.Decided.Partitions.Where(partitions.Contains));
         return fenced;

@@ -38,6 +38,8 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private readonly TransactionCalls _transactionCalls;
     private readonly AccessCalls _access;
     private readonly MoveCalls _moves;
+    private readonly AssignedGroupCalls _assignedGroupCalls;
+    private readonly QuotaCalls _quotas;
     private readonly BrokerWatch _watch = new();
     private readonly HashSet<BrokerSession> _sessions = [];
 
@@ -75,6 +77,8 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         var guard = new AccessGuard(() => _machine.Current.Access, time, _logger);
         _topics = new TopicCalls(() => _machine.Current, ProposeAndSpreadAsync, Groups, guard);
         _groupCalls = new GroupCalls(Groups, () => _machine.Current, guard);
+        _assignedGroupCalls = new AssignedGroupCalls(Groups, () => _machine.Current, guard);
+        _quotas = new QuotaCalls(() => _machine.Current, ProposeAndSpreadAsync, guard);
         Transactions = new TransactionCoordinator(
             _groupTable, () => Metadata, TakeProducerIdAsync, broker => _latestSessions.GetValueOrDefault(broker), time, _logger);
         Rates = new RecordRates(time);
@@ -253,6 +257,8 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
                 response.Body = UnsafeByteOperations.UnsafeWrap(await _transactionCalls.HandleAsync(call)
                     ?? await _topics.HandleAsync(call)
                     ?? await _groupCalls.HandleAsync(call)
+                    ?? await _assignedGroupCalls.HandleAsync(call)
+                    ?? await _quotas.HandleAsync(call)
                     ?? await _moves.HandleAsync(call)
                     ?? await _access.HandleAsync(call) ?? default);
             }
@@ -269,6 +275,16 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         response.Index = _groupTable.Current.Index;
         return response;
     }
+
+    /// <summary>What a broker of 0.3.0 would ignore or refuse; null if the cluster uses nothing of that kind.</summary>
+    internal string? FindUseOfFourthLevel() => Metadata switch
+    {
+        { Quotas.ByEntity.IsEmpty: false } => "quotas",
+        { Defaults: var defaults } when defaults.Given.Keys.FirstOrDefault(ClusterDefaults.NeedsFourthLevel) is { } name => name,
+        _ when Groups.Stored.Values.Any(static group => group.State?.AssignedMembers.Count > 0) => "group.protocol=consumer",
+        _ when Transactions.Table.All.Values.Any(static id => id.Ended is not null || id.Open?.IsVersion2 == true) => "transaction version 2",
+        _ => null,
+    };
 
     private async Task<long> TakeProducerIdAsync() => (await ProposeAsync(new StreamsCommand { TakeProducerIds = 1 }, default)).Number;
 

@@ -139,7 +139,7 @@ internal sealed class TopicCalls(
         {
             if (value is not null)
             {
-                given[name] = value;
+                given[name] = KnownSetting.Normalize(value);
             }
         }
 
@@ -149,7 +149,8 @@ internal sealed class TopicCalls(
     private Outcome? SettingsRefusal(IEnumerable<(string Name, string? Value)> settings)
     {
         string? refusal = settings
-            .Select(s => s.Value is null ? null : KnownSetting.Refusal(s.Name, s.Value) ?? LevelRefusal(s.Name, s.Value))
+            .Where(static s => s.Value is not null)
+            .Select(s => KnownSetting.Refusal(s.Name, KnownSetting.Normalize(s.Value!)) ?? LevelRefusal(s.Name, s.Value!))
             .FirstOrDefault(static r => r is not null);
         return refusal is null ? null : new Outcome(KafkaError.InvalidConfig, refusal);
     }
@@ -323,7 +324,7 @@ internal sealed class TopicCalls(
                     set[change.Name] = string.Join(',', now.Except(values));
                     break;
                 default:
-                    set[change.Name] = change.Value ?? "";
+                    set[change.Name] = KnownSetting.Normalize(change.Value ?? "");
                     break;
             }
         }

@@ -33,8 +33,15 @@ internal sealed class TransactionCalls(
         return response is null ? default(ReadOnlyMemory<byte>?) : Call.Write(response, (short)call.ApiVersion);
     }
 
-    private static TransactionCommand Command(KafkaCall call, string id, long producer, short epoch) =>
-        new() { Id = id, Producer = new ProducerEpoch { Id = producer, Epoch = epoch }, SeenIndex = call.SeenIndex };
+    private static TransactionCommand Command(KafkaCall call, string id, long producer, short epoch) => new()
+    {
+        Id = id,
+        Producer = new ProducerEpoch { Id = producer, Epoch = epoch },
+        SeenIndex = call.SeenIndex,
+        IsVersion2 = IsVersion2(call),
+    };
+
+    private static bool IsVersion2(KafkaCall call) => call is { ApiKey: ApiKeys.EndTxn or ApiKeys.TxnOffsetCommit, ApiVersion: >= 5 };
 
     // Older versions do not have PRODUCER_FENCED.
     private static short ForVersion(KafkaCall call, short error) =>
@@ -45,8 +52,9 @@ internal sealed class TransactionCalls(
 
     private async Task<InitProducerIdResponse> InitAsync(KafkaCall call, string id, InitProducerIdRequest request)
     {
+        int maxTimeoutMs = metadata().Defaults.MaxTransactionTimeoutMs;
         short? refusal = Refusal(call, id)
-            ?? (request.TransactionTimeoutMs is <= 0 or > TransactionLimits.MaxTimeoutMs ? KafkaError.InvalidTransactionTimeout
+            ?? (request.TransactionTimeoutMs <= 0 || request.TransactionTimeoutMs > maxTimeoutMs ? KafkaError.InvalidTransactionTimeout
             : (request.ProducerId < 0) != (request.ProducerEpoch < 0) ? KafkaError.InvalidRequest
             : null);
         (short error, ProducerEpoch? producer) = refusal is { } refused ? (refused, null) : await coordinator.InitAsync(new()
@@ -137,7 +145,8 @@ internal sealed class TransactionCalls(
     {
         TransactionCommand command = Command(call, request.TransactionalId, request.ProducerId, request.ProducerEpoch);
         command.End = request.Committed;
-        return new() { ErrorCode = Refusal(call, command.Id) ?? ForVersion(call, await coordinator.EndAsync(command)) };
+        (short error, ProducerEpoch? next) = Refusal(call, command.Id) is { } refusal ? (refusal, null) : await coordinator.EndAsync(command);
+        return next is null ? new() { ErrorCode = ForVersion(call, error) } : new() { ProducerId = next.Id, ProducerEpoch = (short)next.Epoch };
     }
 
     // Ids that a client may not describe are omitted, not denied.
@@ -193,7 +202,7 @@ internal sealed class TransactionCalls(
         : !May(call, StreamsOperation.Write, StreamsResource.TransactionalId, id) ? KafkaError.TransactionalIdAuthorizationFailed
         : group?.Length is 0 or > TransactionLimits.MaxNameLength ? KafkaError.InvalidGroupId
         : group is not null && !May(call, StreamsOperation.Read, StreamsResource.Group, group) ? KafkaError.GroupAuthorizationFailed
-        : metadata().Level < StreamsLevel.Third ? KafkaError.CoordinatorNotAvailable
+        : metadata().Level < (IsVersion2(call) ? StreamsLevel.Fourth : StreamsLevel.Third) ? KafkaError.CoordinatorNotAvailable
         : null;
 
     private bool May(KafkaCall call, StreamsOperation operation, StreamsResource resource, string name) =>

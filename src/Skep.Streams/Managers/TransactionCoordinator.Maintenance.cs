@@ -90,7 +90,7 @@ internal sealed partial class TransactionCoordinator
     [LoggerMessage(
         EventId = 9602,
         Level = LogLevel.Warning,
-        Message = "Aborted transaction {Id} and fenced its producer: it held read_committed consumers back for longer than its "
+        Message = "Aborted transaction {Id}: it held read_committed consumers back for longer than its "
             + "transaction.timeout.ms of {TimeoutMs}")]
     private static partial void LogTimedOut(ILogger logger, string id, int timeoutMs);
 

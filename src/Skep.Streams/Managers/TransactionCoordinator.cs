@@ -75,15 +75,32 @@ internal sealed partial class TransactionCoordinator(
     public async Task<short> AddOffsetsAsync(TransactionCommand command) => (await ProposeAsync(command)).Error;
 
     /// <summary>Commits or aborts, and returns when the decision is replicated. The markers follow.</summary>
-    public async Task<short> EndAsync(TransactionCommand command) =>
-        Table.Find(command.Id) is { Open: not null } entry && await WaitForMarkersAsync(entry) is not 0 and var busy
-            ? busy
-            : (await ProposeAsync(command)).Error;
+    /// <returns>With the producer's id and epoch for its next transaction.</returns>
+    public async Task<(short Error, ProducerEpoch? Producer)> EndAsync(TransactionCommand command)
+    {
+        if (Table.Find(command.Id) is { Open: not null } entry && await WaitForMarkersAsync(entry) is not 0 and var busy)
+        {
+            return (busy, null);
+        }
+
+        if (command.IsVersion2 && Table.Find(command.Id) is { } known && TransactionRules.NeedsProducerId(known))
+        {
+            command.UnusedProducerId = await takeProducerId();
+        }
+
+        (TransactionTable after, short error) = await ProposeAsync(command);
+        return (error, error == 0 ? after.Find(command.Id)!.Producer : null);
+    }
 
     /// <summary>Responds to a broker; null if it must ask again.</summary>
     /// <exception cref="NotLeaderException">The leadership cannot be confirmed.</exception>
     public async Task<TransactionVerdict?> QueryAsync(TransactionQuery query)
     {
+        if (query.Kind == TransactionQuery.Types.Kind.Add)
+        {
+            return await AddWritesAsync(query);
+        }
+
         if (!Leads || await WaitForMarkersAsync(Table.Find(query.Id)) != 0)
         {
             return null;
@@ -119,6 +136,25 @@ internal sealed partial class TransactionCoordinator(
         Leads ? Table.Active.Values.Select(View).Where(static t => t.StartMs is not null) : [];
 
     private ulong? Term() => _isStopped ? null : _log?.Term();
+
+    // As in AddAsync, the command is replicated while the previous transaction's markers are written.
+    private async Task<TransactionVerdict?> AddWritesAsync(TransactionQuery query)
+    {
+        ProducerEpoch producer = query.Writes[0].Producer;
+        var add = new AddToTransaction { Partitions = { query.Writes.Select(static write => write.Partition).Distinct() } };
+        (TransactionTable after, short error) = await ProposeAsync(new() { Id = query.Id, Producer = producer, Add = add, IsVersion2 = true });
+        error = error == 0 ? await WaitForMarkersAsync(after.Find(query.Id)) : error;
+        if (error is KafkaError.NotCoordinator or KafkaError.CoordinatorNotAvailable or KafkaError.ConcurrentTransactions)
+        {
+            return null;
+        }
+
+        return new()
+        {
+            Errors = { query.Writes.Select(write => write.Producer.Equals(producer) ? error : (int)KafkaError.InvalidProducerIdMapping) },
+            Number = error == 0 ? after.Find(query.Id)!.Open.Number : 0,
+        };
+    }
 
     // It saves the leaders the verification of the first batch. One that gets the batch earlier, or no announcement, asks instead.
     private void Announce(TransactionalProducer entry, IEnumerable<PartitionKey> partitions)

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Globalization;
 using Skep.V1;
@@ -10,8 +11,7 @@ internal sealed class ClusterDefaults(ImmutableSortedDictionary<string, string> 
 {
     public const string ReplicationFactorName = "default.replication.factor";
 
-    /// <summary>All settings.</summary>
-    public static readonly IReadOnlyList<KnownSetting> All =
+    private static readonly KnownSetting[] OfSecondLevel =
     [
         new("auto.create.topics.enable", SettingType.Boolean, "true", "Whether a topic is created when a client first uses it."),
         new(ReplicationFactorName, SettingType.Int, "",
@@ -29,6 +29,33 @@ internal sealed class ClusterDefaults(ImmutableSortedDictionary<string, string> 
             1),
     ];
 
+    private static readonly KnownSetting[] OfFourthLevel =
+    [
+        ForTopics("compression.type", "compression.type"),
+        new("group.consumer.heartbeat.interval.ms", SettingType.Int, "2000", "The heartbeat interval with group.protocol=consumer.", 100),
+        new("group.consumer.session.timeout.ms", SettingType.Int, "45000", "The session timeout with group.protocol=consumer.", 1_000),
+        ForTopics("log.cleaner.delete.retention.ms", "delete.retention.ms"),
+        ForTopics("log.cleaner.max.compaction.lag.ms", "max.compaction.lag.ms"),
+        ForTopics("log.cleaner.min.cleanable.ratio", "min.cleanable.dirty.ratio"),
+        ForTopics("log.cleaner.min.compaction.lag.ms", "min.compaction.lag.ms"),
+        ForTopics("log.cleanup.policy", "cleanup.policy"),
+        ForTopics("log.message.timestamp.after.max.ms", "message.timestamp.after.max.ms"),
+        ForTopics("log.message.timestamp.before.max.ms", "message.timestamp.before.max.ms"),
+        ForTopics("log.message.timestamp.type", "message.timestamp.type"),
+        ForTopics(TopicSettings.MinInSyncName, TopicSettings.MinInSyncName),
+        new("transaction.max.timeout.ms", SettingType.Int, "900000", "The longest transaction.timeout.ms that a producer may request.", 1),
+        ForTopics("unclean.leader.election.enable", "unclean.leader.election.enable"),
+    ];
+
+    /// <summary>All settings.</summary>
+    public static readonly IReadOnlyList<KnownSetting> All =
+        [.. OfSecondLevel.Concat(OfFourthLevel).OrderBy(static s => s.Name, StringComparer.Ordinal)];
+
+    private static readonly FrozenDictionary<string, KnownSetting> ByName = All.ToFrozenDictionary(static s => s.Name);
+
+    private static readonly FrozenDictionary<string, KnownSetting> ByTopicSetting =
+        All.Where(static s => s.DefaultOf is not null).ToFrozenDictionary(static s => s.DefaultOf!);
+
     public static readonly ClusterDefaults None = new(ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal));
 
     public ImmutableSortedDictionary<string, string> Given => given;
@@ -45,10 +72,18 @@ internal sealed class ClusterDefaults(ImmutableSortedDictionary<string, string> 
 
     public TimeSpan OffsetsRetention => TimeSpan.FromMinutes(Number("offsets.retention.minutes"));
 
+    public int MaxTransactionTimeoutMs => Number("transaction.max.timeout.ms");
+
+    public int ConsumerHeartbeatMs => Number("group.consumer.heartbeat.interval.ms");
+
+    public TimeSpan ConsumerSessionTimeout => TimeSpan.FromMilliseconds(Number("group.consumer.session.timeout.ms"));
+
+    public static bool NeedsFourthLevel(string name) => Array.Exists(OfFourthLevel, s => s.Name == name);
+
     public static ClusterDefaults From(StreamsDefaults record) => new(record.Values.ToImmutableSortedDictionary(StringComparer.Ordinal));
 
     /// <summary>The setting of a name; null if there is none.</summary>
-    public static KnownSetting? Find(string name) => All.FirstOrDefault(s => s.Name == name);
+    public static KnownSetting? Find(string name) => ByName.GetValueOrDefault(name);
 
     /// <summary>The replication factor of a new topic, given the number of brokers.</summary>
     public int Replicas(int brokers) =>
@@ -56,7 +91,7 @@ internal sealed class ClusterDefaults(ImmutableSortedDictionary<string, string> 
 
     /// <summary>The default that was set for a topic's setting, with its own name; null if none was.</summary>
     public (string Name, string Value)? ForTopic(string setting) =>
-        !given.IsEmpty && All.FirstOrDefault(s => s.DefaultOf == setting) is { } known && given.TryGetValue(known.Name, out string? value)
+        ByTopicSetting.TryGetValue(setting, out KnownSetting? known) && given.TryGetValue(known.Name, out string? value)
             ? (known.Name, value)
             : null;
 

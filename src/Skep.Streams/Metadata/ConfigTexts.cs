@@ -6,7 +6,7 @@ namespace Skep.Streams.Metadata;
 internal static class ConfigTexts
 {
     /// <summary>Where a value comes from, by the protocol's number.</summary>
-    private const sbyte OfTopic = 1, OfCluster = 3, BuiltIn = 5;
+    private const sbyte OfTopic = 1, OfCluster = 3, OfNode = 4, BuiltIn = 5;
 
     /// <summary>All settings, for the response to a creation.</summary>
     public static CreatedConfig[] OfNewTopic(IReadOnlyDictionary<string, string> given, int replicas, ClusterDefaults defaults) =>
@@ -28,11 +28,28 @@ internal static class ConfigTexts
     public static DescribedConfig[] OfBroker(StreamsMetadata now, string[]? names, DescribeConfigsRequest request) =>
     [.. Named(ClusterDefaults.All, names).Select(s =>
     {
-        string builtIn = s.Name == ClusterDefaults.ReplicationFactorName ? $"{ClusterDefaults.None.Replicas(now.Brokers.Count)}"
-            : s.Default;
+        string builtIn = s.Name switch
+        {
+            ClusterDefaults.ReplicationFactorName => $"{ClusterDefaults.None.Replicas(now.Brokers.Count)}",
+            TopicSettings.MinInSyncName => $"{TopicSettings.DefaultMinInSync(now.Defaults.Replicas(now.Brokers.Count))}",
+            _ => s.Default,
+        };
         return Describe(
             s, [.. Source(s.Name, now.Defaults.Given.GetValueOrDefault(s.Name), OfCluster), .. Source(s.Name, builtIn, BuiltIn)], request);
     })];
+
+    /// <summary>What the flags of a broker's node have set.</summary>
+    public static IEnumerable<DescribedConfig> OfFlags(IEnumerable<(string Name, string? Value)> settings, string[]? names) =>
+        from setting in settings
+        where names is not { Length: > 0 } || names.Contains(setting.Name)
+        select new DescribedConfig
+        {
+            Name = setting.Name,
+            Value = setting.Value,
+            ConfigSource = OfNode,
+            ConfigType = (sbyte)SettingType.Text,
+            ReadOnly = true,
+        };
 
     /// <summary>The settings of the "default broker", which has no name: as in Kafka, only those that were set.</summary>
     public static DescribedConfig[] OfDefaultBroker(StreamsMetadata now, string[]? names, DescribeConfigsRequest request) =>

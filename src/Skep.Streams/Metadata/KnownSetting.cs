@@ -34,7 +34,7 @@ internal sealed record KnownSetting(
     public static readonly IReadOnlyList<KnownSetting> All =
     [
         new("cleanup.policy", SettingType.List, "delete",
-            "delete: old segments are deleted. compact: the latest record of each key is kept. compact,delete: both."),
+            "delete: old segments are deleted. compact: the latest record of each key is kept. compact,delete: both. Empty: neither."),
         new("compression.gzip.level", SettingType.Int, "-1", NoEffect),
         new("compression.lz4.level", SettingType.Int, "9", NoEffect),
         new("compression.type", SettingType.Text, "producer",
@@ -66,7 +66,7 @@ internal sealed record KnownSetting(
         new("remote.log.delete.on.disable", SettingType.Boolean, "false", NoEffect),
         new("remote.storage.enable", SettingType.Boolean, "false", "Skep has no remote storage."),
         new("retention.bytes", SettingType.Long, "-1",
-            "The size of a partition above which its oldest segments are deleted; -1 for no limit.", -1),
+            "The size of a partition above which its oldest segments are deleted; -1 for no limit."),
         new("retention.ms", SettingType.Long, "604800000", "The age of records after which they are deleted; -1 for never.", -1),
         new("segment.bytes", SettingType.Int, "1073741824", "The size of a segment's file.", 1024 * 1024),
         new("segment.index.bytes", SettingType.Int, "10485760", NoEffect, 4),
@@ -106,7 +106,10 @@ internal sealed record KnownSetting(
         All.Concat(OfKafka3.Where(s => given.ContainsKey(s.Name)));
 
     /// <summary>The items of a list value.</summary>
-    public static string[] Items(string value) => value.Split(',', StringSplitOptions.TrimEntries);
+    public static string[] Items(string value) => value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>A value as it is stored. Kafka ignores spaces around it, and the case of a boolean.</summary>
+    public static string Normalize(string value) => bool.TryParse(value, out _) ? value.Trim().ToLowerInvariant() : value.Trim();
 
     /// <summary>Why a value of a topic setting is refused; null if it is accepted.</summary>
     public static string? Refusal(string name, string value) =>
@@ -130,7 +133,7 @@ internal sealed record KnownSetting(
             return $"{Name} = {value}: expected a value of type {Type.ToString().ToLowerInvariant()}{range}";
         }
 
-        (_, string[]? taken, string? why) = Array.Find(Limited, l => l.Name == Name);
+        (_, string[]? taken, string? why) = Array.Find(Limited, l => l.Name == (DefaultOf ?? Name));
         return taken is null || (Type == SettingType.List ? Items(value) : [value]).All(taken.Contains)
             ? null
             : $"{Name} = {value}: expected {string.Join(" or ", taken)}, because {why}";

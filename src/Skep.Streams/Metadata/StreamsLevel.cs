@@ -17,8 +17,19 @@ public static class StreamsLevel
     /// <summary>Compaction, transactions and mirrors.</summary>
     public const int Third = 3;
 
+    /// <summary>
+    /// Transaction version 2, the consumer protocol, quotas and more cluster defaults. It also needs a finalized upgrade, because a
+    /// manager of 0.3.0 that returned would skip these commands.
+    /// </summary>
+    public const int Fourth = 4;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Supported = Third;
+    public const int Supported = Fourth;
+
+    /// <summary>Why a feature of the fourth level cannot be used yet; null if it can.</summary>
+    internal static string? WhyBelowFourth(StreamsMetadata metadata, string feature) => metadata.Level >= Fourth
+        ? null
+        : $"{feature} needs Skep 0.4 on all managers and brokers: upgrade them, and run swarmctl cluster finalize-upgrade";
 
     /// <summary>The level that the cluster should have.</summary>
     /// <param name="metadata">The brokers. Lost and removed ones do not count.</param>

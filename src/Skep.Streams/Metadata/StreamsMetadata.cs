@@ -47,6 +47,9 @@ internal sealed record StreamsMetadata
     /// <summary>The settings of the whole cluster.</summary>
     public ClusterDefaults Defaults { get; private init; } = ClusterDefaults.None;
 
+    /// <summary>The limits on the traffic of clients.</summary>
+    public ClientQuotas Quotas { get; private init; } = ClientQuotas.None;
+
     /// <summary>The mirrors of other clusters.</summary>
     public MirrorState Mirrors { get; private init; } = MirrorState.Empty;
 
@@ -80,6 +83,7 @@ internal sealed record StreamsMetadata
         int level = from.Level;
         ClusterDefaults defaults = from.Defaults;
         MirrorState mirrors = from.Mirrors;
+        ClientQuotas quotas = from.Quotas;
         var partitions = new Dictionary<Guid, ImmutableArray<PartitionState>.Builder>();
         foreach (StreamsRecord record in changes.Records)
         {
@@ -109,6 +113,9 @@ internal sealed record StreamsMetadata
                     break;
                 case StreamsRecord.RecordOneofCase.Mirror:
                     mirrors = mirrors.With(record.Mirror);
+                    break;
+                case StreamsRecord.RecordOneofCase.Quota:
+                    quotas = quotas.With(record.Quota);
                     break;
                 case StreamsRecord.RecordOneofCase.NextProducerId:
                     nextProducerId = record.NextProducerId;
@@ -162,6 +169,7 @@ internal sealed record StreamsMetadata
             Level = level,
             Defaults = defaults,
             Mirrors = mirrors,
+            Quotas = quotas,
         };
     }
 
@@ -178,6 +186,11 @@ internal sealed record StreamsMetadata
         foreach (StreamsRecord record in AccessRecords.Of(Access))
         {
             yield return record;
+        }
+
+        foreach (ClientQuota quota in Quotas.ByEntity.Values)
+        {
+            yield return new StreamsRecord { Quota = quota };
         }
 
         yield return new StreamsRecord { RemovedBroker = HighestRemoved };

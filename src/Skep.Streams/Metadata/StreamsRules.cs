@@ -42,6 +42,7 @@ internal static class StreamsRules
             StreamsCommand.CommandOneofCase.Acls when now.Level >= StreamsLevel.Second =>
                 AccessRecords.Change(now.Access, command.Acls, changes, allowsUnknownUsers: true),
             StreamsCommand.CommandOneofCase.Mirror => MirrorRules.Apply(now, command.Mirror, changes),
+            StreamsCommand.CommandOneofCase.Quota => now.Quotas.Change(command.Quota, changes),
             _ => new Outcome(KafkaError.UnsupportedVersion),
         };
         return (changes, outcome);
@@ -197,25 +198,38 @@ internal static class StreamsRules
         }
 
         ImmutableSortedDictionary<string, string> given = topic.Settings.Given.RemoveRange(command.Reset).SetItems(command.Set);
-        Topic changed = topic with { Settings = new TopicSettings(given) };
+        Topic changed = topic with { Settings = new TopicSettings(given, now.Defaults) };
         changes.Records.Add(changed.ToRecord());
-        for (int i = 0; i < topic.Partitions.Length; i++)
+        ClearEligible(changed, changes);
+        return default;
+    }
+
+    // A leader that commits with fewer replicas leaves the eligible ones behind. Without a leader, nothing is committed.
+    private static void ClearEligible(Topic changed, StreamsRecords changes)
+    {
+        for (int i = 0; i < changed.Partitions.Length; i++)
         {
-            // A leader that commits with fewer replicas leaves the eligible ones behind. Without a leader, nothing is committed.
-            PartitionState state = topic.Partitions[i];
+            PartitionState state = changed.Partitions[i];
             if (state.HasEnoughInSync(changed.MinInSync(i)) && EligibleReplicas.Clear(state) is var cleared
                 && !ReferenceEquals(cleared, state))
             {
-                changes.Records.Add(topic.ToRecord(i, cleared));
+                changes.Records.Add(changed.ToRecord(i, cleared));
             }
         }
-
-        return default;
     }
 
     private static Outcome SetDefaults(StreamsMetadata now, ChangeSettings command, StreamsRecords changes)
     {
-        changes.Records.Add(now.Defaults.With(command).ToRecord());
+        ClusterDefaults defaults = now.Defaults.With(command);
+        changes.Records.Add(defaults.ToRecord());
+        if (defaults.ForTopic(TopicSettings.MinInSyncName) != now.Defaults.ForTopic(TopicSettings.MinInSyncName))
+        {
+            foreach (Topic topic in now.Topics.Values)
+            {
+                ClearEligible(topic with { Settings = new TopicSettings(topic.Settings.Given, defaults) }, changes);
+            }
+        }
+
         return default;
     }
 

@@ -33,7 +33,8 @@ internal static class MirrorSpecs
         : source.User.Length == 0 != (source.Password.Length == 0) ? "a login needs both --user and a password"
         : source is { User.Length: > 0, Mechanism: not ("SCRAM-SHA-512" or "SCRAM-SHA-256" or "PLAIN") }
             ? "invalid SASL mechanism: expected SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN"
-        : source is { Mechanism: "PLAIN", Tls: false } ? "PLAIN would send the password unencrypted: add --tls, or use SCRAM"
+        : source is { Mechanism: "PLAIN", Tls: false, AllowsPlainWithoutTls: false }
+            ? "PLAIN would send the password unencrypted: add --tls, use SCRAM, or accept that with --sasl-plain-insecure"
         : TlsRefusal(source);
 
     private static string? TlsRefusal(MirrorSource source)

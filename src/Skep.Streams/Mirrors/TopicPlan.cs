@@ -100,7 +100,7 @@ internal static class TopicPlan
         static s => s.Key,
         static s => s.Key == "segment.bytes" && KnownSetting.Refusal(s.Key, s.Value) is not null
             ? $"{KnownSetting.Find(s.Key)!.Min}"
-            : s.Value);
+            : KnownSetting.Normalize(s.Value));
 
     private static IEnumerable<Replicas> Place(StreamsMetadata now, int partitions, int replicas) =>
         Placement.Choose(now, partitions, replicas).Select(static p => new Replicas { Brokers = { p } });

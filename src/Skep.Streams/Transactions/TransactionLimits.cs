@@ -13,7 +13,4 @@ internal static class TransactionLimits
 
     /// <summary>Of a transaction's partition list and offsets: about 24 bytes per partition, and 40 plus the metadata per offset.</summary>
     public const int MaxStateBytes = 256 * 1024;
-
-    /// <summary>Kafka's default for transaction.max.timeout.ms.</summary>
-    public const int MaxTimeoutMs = 15 * 60 * 1000;
 }

@@ -18,7 +18,7 @@ internal sealed record TransactionOutcome(TransactionTable Table, short Error = 
 /// Kafka's requests do not say which of a producer's transactions they belong to, so a delayed EndTxn could end the next one. Each command
 /// therefore has the log index of the last response on the client's connection, which proves that the request was sent after that entry.
 /// A request that may predate the state it would change gets a retriable error. A live client repeats it, with the index of that
-/// response; on an abandoned connection nobody does.
+/// response; on an abandoned connection nobody does. In version 2 (KIP-890), each end raises the epoch, so a late request has an old one.
 /// </remarks>
 internal static class TransactionRules
 {
@@ -54,19 +54,22 @@ internal static class TransactionRules
         short error = command.CommandCase switch
         {
             Command.Init => Init(entry, command),
-            Command.TimedOut => open?.Number == command.TimedOut ? Fence(entry) : KafkaError.InvalidTxnState,
+            Command.TimedOut => open?.Number == command.TimedOut ? TimeOut(entry) : KafkaError.InvalidTxnState,
+            Command.End when command.IsVersion2 => EndAndRaiseEpoch(entry, command),
             Command.Add or Command.Offsets or Command.End when CheckProducer(entry, command.Producer) is not 0 and var wrong => wrong,
-            Command.Add when table.Active.Count >= TransactionLimits.MaxActive && !table.Active.ContainsKey(entry.Id) =>
+            Command.Add or Command.Offsets
+                when table.Active.Count >= TransactionLimits.MaxActive && !table.Active.ContainsKey(entry.Id) =>
                 KafkaError.ConcurrentTransactions,
             Command.Add => Add(entry, command, index),
             Command.Offsets => AddOffsets(entry, command, index),
             Command.End => End(entry, command, index),
             _ => 0,
         };
-        return error != 0 ? new(table, error) : new(table.With(entry)) { Offsets = command.End && open is not null ? open.Groups : [] };
+        bool hasCommitted = command.End && open is not null && entry.Open is null;
+        return error != 0 ? new(table, error) : new(table.With(entry)) { Offsets = hasCommitted ? open!.Groups : [] };
     }
 
-    /// <summary>Whether InitProducerId needs an unused producer id.</summary>
+    /// <summary>Whether a command that raises the epoch needs an unused producer id.</summary>
     public static bool NeedsProducerId(TransactionalProducer? entry) => entry?.Producer is null or { Epoch: >= FinalEpoch - 1 };
 
     /// <summary>The error for a producer's first batch in a partition; 0 if it belongs to the open transaction.</summary>
@@ -108,18 +111,71 @@ internal static class TransactionRules
     private static short Fence(TransactionalProducer entry)
     {
         entry.Producer.Epoch = Math.Min(entry.Producer.Epoch + 1, FinalEpoch);
-        entry.Previous = null;
+        (entry.Previous, entry.Ended) = (null, null);
         return entry.Open is null ? (short)0 : Decide(entry, isCommit: false);
     }
 
+    // A producer of version 2 learns its next epoch when it aborts, and continues.
+    private static short TimeOut(TransactionalProducer entry)
+    {
+        ProducerEpoch? ended = entry.Open.IsVersion2 ? entry.Producer.Clone() : null;
+        short error = Fence(entry);
+        entry.Ended = ended;
+        return error;
+    }
+
+    private static short EndAndRaiseEpoch(TransactionalProducer entry, TransactionCommand command)
+    {
+        short error = command.Producer.Equals(entry.Ended) ? RepeatEnd(entry, command) : EndOnce(entry, command);
+        if (error != 0 || entry.Producer.Epoch < FinalEpoch)
+        {
+            return error;
+        }
+
+        // The markers have the final epoch of the old id.
+        entry.Producer = new ProducerEpoch { Id = command.UnusedProducerId };
+        return command.HasUnusedProducerId ? (short)0 : KafkaError.ConcurrentTransactions;
+    }
+
+    private static short RepeatEnd(TransactionalProducer entry, TransactionCommand command)
+    {
+        if (entry.WasCommitted == command.End)
+        {
+            return 0;
+        }
+
+        return command.End ? KafkaError.TransactionAbortable : KafkaError.InvalidTxnState;
+    }
+
+    private static short EndOnce(TransactionalProducer entry, TransactionCommand command)
+    {
+        if (CheckProducer(entry, command.Producer) is not 0 and var wrong)
+        {
+            return wrong;
+        }
+
+        // A producer whose first batch has failed cannot know whether it has begun a transaction, so it may always abort.
+        if (entry.Open is null && command.End)
+        {
+            return KafkaError.InvalidTxnState;
+        }
+
+        entry.Producer.Epoch++;
+        (entry.Ended, entry.Previous, entry.WasCommitted, entry.EndIndex, entry.OffsetsIndex) = (command.Producer, null, false, 0, 0);
+        return entry.Open is null ? (short)0 : Decide(entry, command.End);
+    }
+
+    private static OpenTransaction Open(TransactionalProducer entry, TransactionCommand command, long index) =>
+        entry.Open ??= new OpenTransaction { Number = index, StartMs = command.TimeMs, IsVersion2 = command.IsVersion2 };
+
     private static short Add(TransactionalProducer entry, TransactionCommand command, long index)
     {
-        if (command.SeenIndex < entry.EndIndex)
+        if (command.SeenIndex < entry.EndIndex && !command.IsVersion2)
         {
             return MayBeLate;
         }
 
-        OpenTransaction open = entry.Open ??= new OpenTransaction { Number = index, StartMs = command.TimeMs };
+        OpenTransaction open = Open(entry, command, index);
         open.Partitions.AddRange([.. command.Add.Partitions.Except(open.Partitions)]);
         open.Groups.AddRange(
             [.. command.Add.Groups.Except(open.Groups.Select(static g => g.Group)).Select(static g => new OffsetCommits { Group = g })]);
@@ -128,6 +184,11 @@ internal static class TransactionRules
 
     private static short AddOffsets(TransactionalProducer entry, TransactionCommand command, long index)
     {
+        if (command.IsVersion2 && !Open(entry, command, index).Groups.Any(g => g.Group == command.Offsets.Group))
+        {
+            entry.Open.Groups.Add(new OffsetCommits { Group = command.Offsets.Group });
+        }
+
         if (entry.Open?.Groups.FirstOrDefault(g => g.Group == command.Offsets.Group) is not { } group)
         {
             return KafkaError.InvalidTxnState;

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using Skep.Kafka;
 using Skep.Kafka.Client;
 using Skep.Pipelines.Definition;
+using Skep.Pipelines.Passing;
 using Skep.Pipelines.Running;
 
 namespace Swarmctl.Pipelines;
@@ -102,9 +103,34 @@ internal sealed class BrokerStreams(KafkaClient client, PipelineDefinition defin
     {
         if (records.Count > 0)
         {
-            await ProduceAsync(topic, records, ct);
+            long nowMs = client.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            await PassAsync(topic, [.. records.Select(record => new PassedRecord(0, nowMs, record.Key, record.Value, []))], ct);
         }
         await CommitAsync(places, ct);
+    }
+
+    public async Task PassAsync(string topic, IReadOnlyList<PassedRecord> records, CancellationToken ct)
+    {
+        // Refreshed each time, since the leader may have changed.
+        MetadataTopic known = await client.TopicAsync(topic, ct);
+        int count = known.Partitions.Length;
+        int PartitionOf(PassedRecord record) => record.Key is { } key ? Partitioner.Of(key, count) : record.SourcePartition % count;
+        foreach (IGrouping<int, PassedRecord> partition in records.GroupBy(PartitionOf))
+        {
+            var batch = new RecordBatchBuilder();
+            int bytes = 0;
+            foreach (PassedRecord record in partition)
+            {
+                if (bytes > 0 && bytes + record.Bytes > BatchBytes)
+                {
+                    known = await SendAsync(known, partition.Key, batch, bytes, ct);
+                    (batch, bytes) = (new RecordBatchBuilder(), 0);
+                }
+                batch.Add(record.TimeMs, OrNull(record.Key), OrNull(record.Value), record.Headers);
+                bytes += record.Bytes;
+            }
+            known = await SendAsync(known, partition.Key, batch, bytes, ct);
+        }
     }
 
     public async Task<IReadOnlyList<CommittedText>> CommittedAsync(CancellationToken ct)
@@ -155,29 +181,6 @@ internal sealed class BrokerStreams(KafkaClient client, PipelineDefinition defin
         return response;
     }
 
-    private async Task ProduceAsync(string topic, IReadOnlyList<KeyValuePair<byte[], byte[]>> records, CancellationToken ct)
-    {
-        // Refreshed each time, since the leader may have changed.
-        MetadataTopic known = await client.TopicAsync(topic, ct);
-        foreach (IGrouping<int, KeyValuePair<byte[], byte[]>> partition in records.GroupBy(
-            r => Partitioner.Of(r.Key, known.Partitions.Length)))
-        {
-            var batch = new RecordBatchBuilder();
-            int bytes = 0;
-            foreach ((byte[] key, byte[] value) in partition)
-            {
-                if (bytes > 0 && bytes + value.Length > BatchBytes)
-                {
-                    known = await SendAsync(known, partition.Key, batch, bytes, ct);
-                    (batch, bytes) = (new RecordBatchBuilder(), 0);
-                }
-                batch.Add(client.Time.GetUtcNow().ToUnixTimeMilliseconds(), key, value);
-                bytes += key.Length + value.Length;
-            }
-            known = await SendAsync(known, partition.Key, batch, bytes, ct);
-        }
-    }
-
     private Task<MetadataTopic> SendAsync(MetadataTopic topic, int partition, RecordBatchBuilder records, int bytes, CancellationToken ct)
     {
         byte[] batch = bytes > MinCompressedBytes ? records.Build(Gzip, Compress) : records.Build();
@@ -191,6 +194,9 @@ internal sealed class BrokerStreams(KafkaClient client, PipelineDefinition defin
         FoundOffsets found = await client.Offsets.QueryOnceAsync(OffsetLookup.Only(topic, p => p == partition), timestamp, ct);
         return found.WhyMissing is { } reason ? throw new IOException(reason) : found.Known[partition];
     }
+
+    // The implicit conversion would turn null into empty bytes.
+    private static ReadOnlyMemory<byte>? OrNull(byte[]? bytes) => bytes is null ? default(ReadOnlyMemory<byte>?) : bytes;
 
     private static byte[] Compress(byte[] records)
     {

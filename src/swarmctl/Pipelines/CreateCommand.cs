@@ -28,7 +28,8 @@ internal static class CreateCommand
                 + $"swarmctl pipeline rm {definition.Name}, or choose another name");
         }
 
-        await PipelineTopics.CreateAsync(streams, definition, ct);
+        definition = await PipelineTopics.CreateAsync(
+            streams, definition, partitions => TaskRules.ChooseAsync(s, definition, partitions, ct), ct);
         bool isExactlyOnce = await Guarantee.ChooseAsync(s, streams, definition, existing: null, ct);
 
         // The config is created first: of two concurrent creations with one name, only the one that gets it commits the start offsets.

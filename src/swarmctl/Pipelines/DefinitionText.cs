@@ -15,12 +15,14 @@ internal static class DefinitionText
         writer.WriteString("source", definition.Source);
         writer.WriteString("filter", definition.Filter?.Text);
         writer.WriteString("field", definition.Field?.Text);
-        writer.WriteString("sketch", definition.Sketch.ToString());
+        writer.WriteString("sketch", definition.Passing is null ? definition.Sketch.ToString() : null);
+        writer.WriteString("select", definition.Passing?.Select.Text);
+        writer.WriteString("unique", definition.Passing?.Unique?.Field.Text);
         writer.WriteString("group_by", definition.GroupBy?.Text);
         writer.WriteNumber("groups", definition.MaxGroups);
         writer.WriteString("time", definition.Time?.Text);
         writer.WriteString("disorder", Time(definition.Disorder));
-        writer.WriteString("window", Time(definition.Window));
+        writer.WriteString("window", definition.Passing is null ? Time(definition.Window) : null);
         writer.WriteString("target", definition.Target);
         writer.WriteNumber("tasks", definition.Tasks);
         writer.WriteNumber("memory", definition.MemoryBytes);
@@ -31,11 +33,13 @@ internal static class DefinitionText
         .Line($"Source\t: {definition.Source}")
         .LineIf("Filter", KeyText.Printable(definition.Filter?.Text ?? ""))
         .LineIf("Field", KeyText.Printable(definition.Field?.Text ?? ""))
-        .Line($"Sketch\t: {definition.Sketch}")
+        .LineIf("Select", KeyText.Printable(definition.Passing?.Select.Text ?? ""))
+        .LineIf("Unique", KeyText.Printable(definition.Passing?.Unique?.Field.Text ?? ""))
+        .LineIf("Sketch", definition.Passing is null ? $"{definition.Sketch}" : null)
         .LineIf("Group by", definition.GroupBy is { } by ? $"{KeyText.Printable(by.Text)} (up to {definition.MaxGroups} groups)" : null)
         .LineIf("Time", KeyText.Printable(definition.Time?.Text ?? ""))
         .LineIf("Disorder", definition.Disorder > TimeSpan.Zero ? Time(definition.Disorder) : null)
-        .Line($"Window\t: {Time(definition.Window)}")
+        .LineIf("Window", definition.Passing is null ? Time(definition.Window) : null)
         .Line($"Target\t: {definition.Target}");
 
     /// <summary>A time without its zeros: 1m rather than 1m0s.</summary>

@@ -28,6 +28,10 @@ internal static class Guarantee
             : existing is not null && PipelineService.UserOf(existing) != streams.Login()?.User
                 ? "its tasks' permissions can only be checked with the same --user as theirs"
             : await ProbeAsync(streams, definition, ct);
+        if (obstacle is not null && definition.Passing is not null)
+        {
+            throw new UserException($"select needs transactions: {obstacle}");
+        }
         if (obstacle is not null)
         {
             s.Around.Warn(

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Docker.Swarmkit.V1;
 using Skep.Pipelines.Definition;
+using Skep.Pipelines.Passing;
 using Swarmctl.Connection;
 using Swarmctl.Output;
 using Swarmctl.Services;
@@ -28,7 +29,12 @@ internal static class InspectCommand
         DownNodes down = await DownNodes.ReadAsync(s, ct);
         List<PartitionLag> lags = [.. (await GroupCommands.ReadAsync(streams, definition.Group, ct)).Where(
             l => l.Topic == definition.Source)];
-        JsonElement? last = await LastResult.FindAsync(streams, definition, ct);
+        JsonElement? last = definition.Passing is null ? await LastResult.FindAsync(streams, definition, ct) : null;
+        PassingTally? passed = definition.Passing is null ? null : await PassingProgress.ReadAsync(streams, definition, ct);
+        if (PassingProgress.WhyFull(definition, passed ?? default) is { } full)
+        {
+            s.Around.Warn(full);
+        }
         double? rate = last?.GetProperty("records").GetInt64() / definition.Window.TotalSeconds;
         bool isExactlyOnce = PipelineService.IsExactlyOnce(pipeline.Service.Spec);
         if (s.Json)
@@ -41,6 +47,10 @@ internal static class InspectCommand
                 w.WriteNumber("running", tasks.Count(down.IsRunning));
                 w.WriteNumber("lag", lags.Sum(static l => l.Lag));
                 WriteNumber(w, "records_per_second", rate);
+                if (passed is { } tally)
+                {
+                    PassingProgress.Write(w, tally);
+                }
                 w.WritePropertyName("last_result");
                 if (last is { } result)
                 {
@@ -58,9 +68,14 @@ internal static class InspectCommand
         DefinitionText.Write(table, definition);
         table.Line($"Tasks\t: {ServiceCount.Of(pipeline.Service, tasks, down)}")
             .Line($"Delivery\t: {(isExactlyOnce ? "exactly once" : "at least once")}")
-            .Line($"Lag\t: {lags.Sum(static l => l.Lag):N0} records, including the open window")
+            .Line($"Lag\t: {lags.Sum(static l => l.Lag):N0} records{(passed is null ? ", including the open window" : "")}")
+            .LineIf("Records", passed is { } total ? PassingProgress.Summary(total) : null)
             .LineIf("Rate", rate is null ? null : $"{rate:N1} records per second in the last window");
         s.Output.Write(table);
+        if (passed is not null)
+        {
+            return;
+        }
         s.Output.WriteLine();
         s.Output.WriteLine(last is null ? "No window has ended yet." : "Last result:");
         foreach (JsonProperty property in last?.EnumerateObject() ?? default)

@@ -50,7 +50,7 @@ internal sealed record Pipeline(string Name, Service? Service, Config[] Configs)
         }
         try
         {
-            return DefinitionReader.Read(Config.Spec.Data.Memory, Name);
+            return TaskRules.Read(DefinitionReader.Read(Config.Spec.Data.Memory, Name), PipelineService.ProcessOf(Service.Spec).Args);
         }
         catch (DefinitionException e)
         {

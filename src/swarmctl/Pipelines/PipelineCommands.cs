@@ -13,7 +13,7 @@ namespace Swarmctl.Pipelines;
 internal static class PipelineCommands
 {
     public static Command All() => CommandFactory.Group(
-        "pipeline", "Run windowed aggregations over topics",
+        "pipeline", "Aggregate the records of topics in windows, or filter them into other topics",
         CreateCommand.Make(),
         InspectCommand.Make(),
         CommandFactory.Make("ls", "List pipelines", ListAsync),
@@ -59,7 +59,8 @@ internal static class PipelineCommands
         }
         TabText table = TabText.ForList().Header("Name", "Source", "Sketch", "Window", "Target", "Tasks");
         pipelines.ForEach(p => table.Line(string.Join(
-            '\t', p.Definition.Name, p.Definition.Source, p.Definition.Sketch, DefinitionText.Time(p.Definition.Window),
+            '\t', p.Definition.Name, p.Definition.Source,
+            p.Definition.Passing is null ? $"{p.Definition.Sketch}\t{DefinitionText.Time(p.Definition.Window)}" : "-\t-",
             p.Definition.Target, ServiceCount.Of(p.Service, tasks[p.Service.Id], down))));
         s.Output.Write(table);
     }

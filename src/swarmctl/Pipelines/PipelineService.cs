@@ -18,6 +18,7 @@ internal static class PipelineService
     private const string OldVersion = "0.2.0";
 
     private static readonly string NotOnOldNodes = $"engine.labels.{SkepMark.EngineLabel}!={OldVersion}";
+    private static readonly string NotOn030 = $"engine.labels.{SkepMark.EngineLabel}!=0.3.0";
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
@@ -70,6 +71,7 @@ internal static class PipelineService
         {
             process.Args.Add(RunCommand.ExactlyOnce.Name);
         }
+        TaskRules.Write(definition, process.Args);
 
         TaskSpec task = spec.Task;
         task.Generic = ProcessRuntime.Pack(process);
@@ -80,9 +82,11 @@ internal static class PipelineService
             .. process.Secrets.Select(static x => new ResourceReference { ResourceId = x.SecretId, ResourceType = ResourceType.Secret }),
         ]);
         (task.Placement ??= new()).Constraints.Remove(NotOnOldNodes);
-        if (definition.IsNewSyntax || isExactlyOnce)
+        task.Placement.Constraints.Remove(NotOn030);
+        bool needs040 = definition.HasStrictWindows || definition.Passing is not null || definition.IncludesLate;
+        if (definition.IsNewSyntax || isExactlyOnce || needs040)
         {
-            task.Placement.Constraints.Add(NotOnOldNodes);
+            task.Placement.Constraints.Add(needs040 ? [NotOnOldNodes, NotOn030] : [NotOnOldNodes]);
         }
         ((task.Resources ??= new()).Limits ??= new()).MemoryBytes = definition.MemoryBytes;
         spec.Replicated = new() { Replicas = (ulong)definition.Tasks };
@@ -103,6 +107,6 @@ internal static class PipelineService
         return false;
     }
 
-    private static ProcessSpec ProcessOf(ServiceSpec spec) =>
+    public static ProcessSpec ProcessOf(ServiceSpec spec) =>
         ProcessSpec.Parser.ParseFrom(spec.Task.Generic?.Payload?.Value ?? ByteString.Empty);
 }

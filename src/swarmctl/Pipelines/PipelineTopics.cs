@@ -15,16 +15,23 @@ internal static class PipelineTopics
     private const string MaxMessageBytes = "max.message.bytes";
 
     /// <summary>Creates those that are missing.</summary>
+    /// <param name="withRules">Completes the definition for the source's number of partitions.</param>
     /// <exception cref="UserException">The pipeline does not fit its source.</exception>
-    public static async Task CreateAsync(StreamsRun streams, PipelineDefinition definition, CancellationToken ct)
+    public static async Task<PipelineDefinition> CreateAsync(
+        StreamsRun streams, PipelineDefinition definition, Func<int, Task<PipelineDefinition>> withRules, CancellationToken ct)
     {
         if ((await streams.Kafka.MetadataAsync([definition.Source], ct)).Topics[0].ErrorCode == KafkaError.UnknownTopicOrPartition)
         {
             streams.Around.Warn($"topic {definition.Source} does not exist yet: creating it");
         }
-        CheckSize(definition, (await TopicAsync(streams, definition.Source, [], ct)).Partitions.Length);
-        await TopicAsync(streams, definition.Target, [], ct);
-        await TopicAsync(streams, definition.PartsTopic, SettingsOfParts(definition), ct);
+        int partitions = (await TopicAsync(streams, definition.Source, partitions: -1, [], ct)).Partitions.Length;
+        CheckSize(definition, partitions);
+        definition = await withRules(partitions);
+
+        // Consumers read the results of windows in order only from one partition.
+        await TopicAsync(streams, definition.Target, definition.Passing is null ? 1 : partitions, [], ct);
+        await TopicAsync(streams, definition.PartsTopic, partitions: 1, SettingsOfParts(definition), ct);
+        return definition;
     }
 
     /// <summary>Adapts the topic for parts to a new definition, if that has larger parts or keeps them for longer.</summary>
@@ -72,6 +79,12 @@ internal static class PipelineTopics
                 + $"set tasks = {partitions}");
         }
         long needed = definition.BytesNeeded(partitions);
+        if (needed > definition.MemoryBytes && definition.Passing is { Unique: var unique })
+        {
+            throw new UserException(
+                $"memory = {ByteSizes.Format(definition.MemoryBytes)}: a task may need {ByteSizes.Format(needed)}; "
+                + $"set memory = {(needed >> 20) + 1}m{(unique is null ? "" : $", or fewer than unique keys = {unique.MaxKeys}")}");
+        }
         if (needed > definition.MemoryBytes)
         {
             throw new UserException(
@@ -83,14 +96,15 @@ internal static class PipelineTopics
     }
 
     // Creates the topic if it does not exist.
-    private static async Task<MetadataTopic> TopicAsync(StreamsRun streams, string name, CreateConfig[] settings, CancellationToken ct)
+    private static async Task<MetadataTopic> TopicAsync(
+        StreamsRun streams, string name, int partitions, CreateConfig[] settings, CancellationToken ct)
     {
         MetadataTopic topic = (await streams.Kafka.MetadataAsync([name], ct)).Topics[0];
         if (topic.ErrorCode == 0)
         {
             return topic;
         }
-        await TopicCommands.CreateAsync(streams, name, partitions: settings.Length > 0 ? 1 : -1, replicas: -1, settings, ct);
+        await TopicCommands.CreateAsync(streams, name, partitions, replicas: -1, settings, ct);
         return await streams.Kafka.TopicAsync(name, ct);
     }
 
@@ -100,7 +114,10 @@ internal static class PipelineTopics
 
     private static CreateConfig[] SettingsOfParts(PipelineDefinition definition) =>
     [
-        new() { Name = "retention.ms", Value = $"{(long)RetentionOf(definition).TotalMilliseconds}" },
+        // The values that unique has seen must stay, whatever the cluster's defaults.
+        new() { Name = "cleanup.policy", Value = "delete" },
+        new() { Name = "retention.bytes", Value = "-1" },
+        new() { Name = "retention.ms", Value = $"{(definition.Passing is null ? (long)RetentionOf(definition).TotalMilliseconds : -1)}" },
         new() { Name = MaxMessageBytes, Value = $"{definition.WindowBytes + PartBytes}" },
     ];
 }

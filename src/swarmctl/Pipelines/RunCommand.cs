@@ -30,7 +30,8 @@ internal static class RunCommand
     private static readonly Argument<string[]> File = CommandFactory.Words("FILE");
 
     public static Command Make() => StreamsRun.Command(
-        "run", $"Run a pipeline task in the foreground (${SlotVariable} selects the slot)", RunAsync, File, ExactlyOnce);
+        "run", $"Run a pipeline task in the foreground (${SlotVariable} selects the slot)", RunAsync,
+        File, ExactlyOnce, TaskRules.StrictWindows, TaskRules.GroupCapacity);
 
     public static BatchDecompressor DecompressorOf(PipelineDefinition definition) =>
         BatchContent.Within(definition.MemoryBytes / PartOfMemory);
@@ -38,10 +39,16 @@ internal static class RunCommand
     private static async Task RunAsync(StreamsRun run, CancellationToken ct)
     {
         string file = run.Words(File, 1, 1, "FILE")[0];
-        PipelineDefinition definition = (await DefinitionFile.ReadAsync(file, run.Around, ct)).Definition;
+        PipelineDefinition definition = TaskRules.Read((await DefinitionFile.ReadAsync(file, run.Around, ct)).Definition, run.Flags);
         int slot = SlotOf(run.Around.Variable(SlotVariable), definition);
-        await run.Output.WriteLineAsync($"{definition.Name} aggregates {definition.Source}: task {slot} of {definition.Tasks}");
+        string verb = definition.Passing is null ? "aggregates" : "reads";
+        await run.Output.WriteLineAsync($"{definition.Name} {verb} {definition.Source}: task {slot} of {definition.Tasks}");
         await run.Output.FlushAsync(ct);
+        if (definition.Passing is not null)
+        {
+            await PassAsync(run, definition, slot, ct);
+            return;
+        }
 
         // Counting and merging run concurrently, so each has its own client.
         using var ofMerging = new StreamsRun(run.Flags);
@@ -56,6 +63,24 @@ internal static class RunCommand
             first = await Task.WhenAny(first, RepeatAsync(run, merging.StepAsync, ct));
         }
         await first;
+    }
+
+    private static Task PassAsync(StreamsRun run, PipelineDefinition definition, int slot, CancellationToken ct)
+    {
+        var streams = new BrokerStreams(run.Kafka, definition, definition.CounterId(slot));
+        var passing = new PassingTask(definition, slot, streams, DecompressorOf(definition), run.Around.Time);
+        bool hasWarned = false;
+        return RepeatAsync(run, StepAsync, ct);
+
+        async Task StepAsync(CancellationToken token)
+        {
+            await passing.StepAsync(token);
+            if (passing.IsFilterFull && !hasWarned)
+            {
+                hasWarned = true;
+                Log(run, PassingProgress.Full(definition));
+            }
+        }
     }
 
     private static int SlotOf(string? text, PipelineDefinition definition) =>

@@ -1,13 +1,15 @@
 using System.CommandLine;
 using System.Text;
+using System.Text.Json;
 using Skep.Api;
 using Skep.Kafka;
 using Skep.Kafka.Client;
 using Skep.Pipelines.Counting;
 using Skep.Pipelines.Definition;
-using Skep.Pipelines.Merging;
+using Skep.Pipelines.Passing;
 using Skep.Pipelines.Running;
 using Swarmctl.Connection;
+using Swarmctl.Sketches;
 using Swarmctl.Streams;
 
 namespace Swarmctl.Pipelines;
@@ -15,7 +17,7 @@ namespace Swarmctl.Pipelines;
 /// <summary><c>pipeline try</c>: prints the results of a definition for the latest records. It only reads the source.</summary>
 internal static class TryCommand
 {
-    private const int MaxWindows = 100;
+    private const int MaxWindows = 100, ShownRecords = 10;
 
     private static readonly Argument<string[]> Words = CommandFactory.Words("FILE");
     private static readonly Option<int> Records = new("--records")
@@ -45,24 +47,81 @@ internal static class TryCommand
         (_, PipelineDefinition definition) = await DefinitionFile.ReadNewAsync(run.Words(Words, 1, 1, "FILE")[0], run.Around, ct);
         MetadataTopic source = await run.Kafka.TopicAsync(definition.Source, ct);
         PipelineTopics.CheckSize(definition, source.Partitions.Length);
+        definition = definition.WithCurrentRules(source.Partitions.Length);
         Dictionary<int, long> starts = (await run.Kafka.StableOffsets.FindAsync(source, OffsetLookup.Beginning, ct)).All();
         FoundOffsets ends = await run.Kafka.StableOffsets.FindAsync(source, OffsetLookup.End, ct);
+        List<(int Partition, long From, long End)> ranges =
+            [.. ends.All().OrderBy(static e => e.Key).Select(e => (e.Key, Math.Max(starts[e.Key], e.Value - records), e.Value))];
+        if (definition.Passing is not null)
+        {
+            await TryPassingAsync(run, definition, ranges, ends, ct);
+            return;
+        }
         var trial = new PipelineTrial(
             definition, windows, RunCommand.DecompressorOf(definition), run.Around.Time.GetUtcNow().ToUnixTimeMilliseconds());
-        foreach ((int partition, long end) in ends.All().OrderBy(static e => e.Key))
+        foreach ((int partition, long from, long end) in ranges)
         {
-            await trial.CountAsync(
-                partition, Math.Max(starts[partition], end - records), end, offset => FetchAsync(run.Kafka, ends, partition, offset, ct));
+            await trial.CountAsync(partition, from, end, offset => FetchAsync(run.Kafka, ends, partition, offset, ct));
         }
-        foreach (WindowResult result in trial.Finish())
-        {
-            run.Output.WriteLine(Encoding.UTF8.GetString(result.ToJson(definition)));
-        }
+        List<string> results = [.. trial.Finish().Select(result => Encoding.UTF8.GetString(result.ToJson(definition)))];
+        results.ForEach(run.Output.WriteLine);
+        ExplainGroups(run.Around, definition, results.ConvertAll(static result => JsonElement.Parse(result)));
         if (ends.Known.Any(e => e.Value - records > starts[e.Key]))
         {
             run.Around.Warn($"only the last {records} records of each partition were read, so windows may be incomplete; see --records");
         }
         Explain(run.Around, definition, trial.Tally);
+    }
+
+    private static async Task TryPassingAsync(
+        StreamsRun run, PipelineDefinition definition, List<(int Partition, long From, long End)> ranges, FoundOffsets ends,
+        CancellationToken ct)
+    {
+        RecordPasser passer = definition.NewPasser(RunCommand.DecompressorOf(definition));
+        List<PassedRecord> latest = [];
+        PassingTally total = default;
+        foreach ((int partition, long from, long end) in ranges)
+        {
+            var place = new PassingPlace(from, total);
+            while (place.Next < end)
+            {
+                place = passer.Take(partition, (await FetchAsync(run.Kafka, ends, partition, place.Next, ct)).Span, place);
+                latest = [.. latest.Concat(passer.Output).OrderBy(static record => record.TimeMs).TakeLast(ShownRecords)];
+                passer.ClearOutput();
+                passer.Seen?.Commit();
+            }
+            total = place.Tally;
+        }
+        latest.ForEach(record => run.Output.WriteLine(KeyText.Printable(Encoding.UTF8.GetString(record.Value ?? []))));
+        run.Around.Error.WriteLine($"Records: {PassingProgress.Summary(total)}");
+        if (PassingProgress.WhyFull(definition, total) is { } full)
+        {
+            run.Around.Warn(full);
+        }
+    }
+
+    private static void ExplainGroups(CommandEnvironment around, PipelineDefinition definition, List<JsonElement> results)
+    {
+        if (definition.GroupBy is null)
+        {
+            return;
+        }
+        IEnumerable<string> absent =
+            from result in results
+            from listed in result.GetProperty("groups").EnumerateArray()
+            from value in listed.GetProperty("group").EnumerateObject()
+            group value.Value.ValueKind by value.Name into values
+            where values.All(static kind => kind == JsonValueKind.Null)
+            select values.Key;
+        foreach (string name in absent)
+        {
+            around.Warn($"group by: no record has a value in the field {KeyText.Printable(name)}; check its spelling");
+        }
+        if (results.Exists(static result => result.TryGetProperty("groups_overflowed", out _)))
+        {
+            around.Warn($"a window has more than the {definition.GroupCapacity:N0} groups that fit into memory, so a large one may be "
+                + "among other_groups: raise memory, or group by a field with fewer values");
+        }
     }
 
     private static async Task<ReadOnlyMemory<byte>> FetchAsync(
@@ -87,7 +146,8 @@ internal static class TryCommand
         }
         if (tally.Late > 0)
         {
-            around.Warn($"{tally.Late:N0} of {tally.Records:N0} records were late, and count in a later window: "
+            string effect = definition.IncludesLate ? ", and count in a later window" : "";
+            around.Warn($"{tally.Late:N0} of {tally.Records:N0} records were late{effect}: "
                 + $"set disorder to more than {GoDuration.Format(definition.Disorder)}");
         }
     }

@@ -27,8 +27,11 @@ internal static class UpdatePipelineCommand
         (byte[] bytes, PipelineDefinition next) = await DefinitionFile.ReadNewAsync(streams.Words(Words, 1, 1, "FILE")[0], s.Around, ct);
         Pipeline pipeline = await Pipeline.FindAsync(s, next.Name, ct);
         PipelineDefinition old = pipeline.Read();
-        var update = new PipelineUpdate(old, next);
-        if (update.Obstacle is { } changed && !s.Flags.GetValue(Restart))
+        if ((old.Passing is null) != (next.Passing is null))
+        {
+            throw new UserException($"{next.Name} cannot change between aggregating and passing records on: remove it, and create it again");
+        }
+        if (new PipelineUpdate(old, next).Obstacle is { } changed && !s.Flags.GetValue(Restart))
         {
             throw new UserException(
                 $"{next.Name} cannot continue after its last result with a change of {changed}: add --restart to begin again at "
@@ -41,7 +44,8 @@ internal static class UpdatePipelineCommand
         }
 
         // Everything that can be refused comes before the tasks are stopped.
-        await PipelineTopics.CreateAsync(streams, next, ct);
+        next = await PipelineTopics.CreateAsync(streams, next, partitions => WithRulesAsync(s, old, next, partitions, ct), ct);
+        var update = new PipelineUpdate(old, next);
         await PipelineTopics.ResizePartsAsync(streams, old, next, ct);
         IEnumerable<CommittedText>? restart =
             s.Flags.GetValue(Restart) ? await PipelineTopics.PlacesAsync(streams, next.Source, next.Start, ct) : null;
@@ -71,6 +75,16 @@ internal static class UpdatePipelineCommand
             await s.Control.RemoveConfigAsync(new() { ConfigId = replaced.Id }, cancellationToken: ct);
         }
         s.Output.WriteLine(next.Name);
+    }
+
+    private static async Task<PipelineDefinition> WithRulesAsync(
+        Session s, PipelineDefinition old, PipelineDefinition next, int partitions, CancellationToken ct)
+    {
+        if (s.Flags.GetValue(Restart))
+        {
+            return await TaskRules.ChooseAsync(s, next, partitions, ct);
+        }
+        return old.HasStrictWindows ? next.WithCurrentRules(partitions) : next;
     }
 
     private static async Task<Service> ChangeAsync(Session s, Service known, Action<ServiceSpec> change, CancellationToken ct)

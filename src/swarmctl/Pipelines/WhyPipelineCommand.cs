@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Skep.Pipelines.Definition;
+using Skep.Pipelines.Passing;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Sketches;
@@ -47,12 +48,19 @@ internal static class WhyPipelineCommand
         {
             await WhyCommand.ExplainTopicAsync(streams, topic, reasons, ct);
         }
+        string verb = definition.Passing is null ? "aggregated" : "read";
         foreach (PartitionLag lag in (await GroupCommands.ReadAsync(streams, definition.Group, ct)).Where(
             l => l.Topic == definition.Source && l.Lag > 0).OrderByDescending(static l => l.Lag).Take(5))
         {
-            reasons.Add($"{lag.Topic}, partition {lag.Partition}: {lag.Lag} records have not been aggregated yet.");
+            reasons.Add($"{lag.Topic}, partition {lag.Partition}: {lag.Lag} records have not been {verb} yet.");
         }
-        if (await LastResult.FindAsync(streams, definition, ct) is not { } last)
+        if (definition.Passing is not null)
+        {
+            PassingTally tally = await PassingProgress.ReadAsync(streams, definition, ct);
+            reasons.Add($"Records: {PassingProgress.Summary(tally)}.");
+            reasons.AddRange(PassingProgress.WhyFull(definition, tally) is { } full ? [$"Warning: {full}."] : []);
+        }
+        else if (await LastResult.FindAsync(streams, definition, ct) is not { } last)
         {
             reasons.Add(
                 $"There is no result yet: the first comes when a window of {DefinitionText.Time(definition.Window)} has ended.");
@@ -68,7 +76,11 @@ internal static class WhyPipelineCommand
             {
                 reasons.Add(KeyText.Printable($"{truncated} of its records were truncated: check their producer's size limit."));
             }
-            if (last.TryGetProperty("other_groups", out _))
+            if (last.TryGetProperty("groups_overflowed", out _))
+            {
+                reasons.Add($"It had more than {definition.GroupCapacity} groups, so a large one may be in other_groups: raise memory.");
+            }
+            else if (last.TryGetProperty("other_groups", out _))
             {
                 reasons.Add($"It has other_groups: there are more than groups = {definition.MaxGroups}, or their values are too long.");
             }

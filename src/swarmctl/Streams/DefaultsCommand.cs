@@ -55,7 +55,7 @@ internal static class DefaultsCommand
         DescribedResource described = (await run.Kafka.SendAsync<DescribeConfigsResponse>(broker, request, version: 4, ct)).Results[0];
         KafkaErrors.ThrowIfError(described.ErrorCode, described.ErrorMessage, Subject);
         return described.Configs.Length > 0 || names is not null
-            ? described.Configs
+            ? Array.FindAll(described.Configs, static config => !config.ReadOnly)
             : throw new UserException($"broker {broker} has no cluster defaults: upgrade it to Skep 0.3 or later");
     }
 

@@ -21,6 +21,11 @@ internal static class MirrorCommands
         "--password-file", "File with the user's password (default: prompt for it)");
     private static readonly Option<string> Mechanism = CommonFlags.Text(
         "--sasl-mechanism", "SCRAM-SHA-512 (default), SCRAM-SHA-256, or PLAIN over TLS");
+    private static readonly Option<bool> PlainInsecure = new("--sasl-plain-insecure")
+    {
+        Description = "Allow PLAIN without TLS: anyone on the network can read the password",
+    };
+
     private static readonly Option<bool> Replace = new("--replace")
     {
         Description = "Replace the brokers, login and topic list of an existing mirror, and keep its copies",
@@ -37,7 +42,7 @@ internal static class MirrorCommands
         "mirror", "Copy topics and consumer groups from another Kafka or Skep cluster, at the same offsets",
         CommandFactory.Make(
             "create", "Start to copy topics: names, prefixes such as 'shop-*', or all if none is specified", CreateAsync,
-            [Topics, From, Name, User, Password, Mechanism, Replace, .. TlsFlags.All]),
+            [Topics, From, Name, User, Password, Mechanism, PlainInsecure, Replace, .. TlsFlags.All]),
         CommandFactory.Make("ls", "List mirrored topics and their lag", ListAsync),
         CommandFactory.Make(
             "promote", "Check that a mirror is complete, end it, and make its topics writable", PromoteAsync, Mirror, Force),
@@ -110,6 +115,7 @@ internal static class MirrorCommands
         if (flags.GetValue(User) is { } user)
         {
             source.User = user;
+            source.AllowsPlainWithoutTls = flags.GetValue(PlainInsecure);
             source.Mechanism = flags.GetValue(Mechanism)?.ToUpperInvariant() ?? "SCRAM-SHA-512";
             source.Password = flags.GetValue(Password) is { } file ? PasswordFile.Read(file, Password.Name)
                 : TerminalSecret.Ask($"Password for {user}: ") ?? throw new UserException($"--user {user} needs --password-file");

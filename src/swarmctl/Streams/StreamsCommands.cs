@@ -28,6 +28,7 @@ internal static class StreamsCommands
         MirrorCommands.All(),
         ReassignCommand.Make(),
         ProduceCommand.Make(),
+        QuotaCommand.Make(),
         GroupCommands.Reset(),
         AclCommands.Revoke(),
         AclCommands.List(),

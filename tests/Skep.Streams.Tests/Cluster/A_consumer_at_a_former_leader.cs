@@ -48,9 +48,9 @@ public sealed class A_consumer_at_a_former_leader
         }
 
         long end = cluster[1].Broker!.Find(partition.Id)!.End;
+        Assert.Equal(0, Fetch(cluster[1], partition, end));
         cluster.Until("another broker leads", () => partition.State.Leader != 1);
 
-        Assert.Equal(0, Fetch(cluster[1], partition, end));
         Assert.Equal(KafkaError.NotLeader, Fetch(cluster[1], partition, end + 1));
     });
 

@@ -119,7 +119,7 @@ public sealed class A_transaction
         Assert.InRange(cluster.Scheduler.Now.TotalSeconds, 20, 25);
         Assert.Equal(KafkaError.ProducerFenced, producer.Do(static p => p.EndAsync(commit: true)));
         Assert.Equal(1, cluster.Managers.Leader.Service.Transactions.Timeouts);
-        AssertLogged(cluster, "Aborted transaction a and fenced its producer");
+        AssertLogged(cluster, "Aborted transaction a: it held");
     });
 
     [Fact]

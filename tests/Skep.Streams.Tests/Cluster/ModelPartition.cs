@@ -100,7 +100,7 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
 
         // Without an epoch, a consumer that knows an old one would reset its offset.
         int epoch = Random.Next(replica.State.LeaderEpoch + 1);
-        Assert.InRange(replica.EndOf(epoch, -1).Epoch, 0, epoch);
+        Assert.InRange(replica.EndOf(epoch, -1).Epoch, replica.IsIsolated ? -1 : 0, epoch);
     });
 
     public void Move(params int[] target) => cluster.Managers.Propose(new()

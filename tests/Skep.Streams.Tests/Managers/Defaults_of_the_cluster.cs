@@ -106,7 +106,7 @@ public sealed class Defaults_of_the_cluster
     [InlineData("log.retention.ms", "1d", "log.retention.ms = 1d: expected a value of type long")]
     [InlineData("auto.create.topics.enable", "no", "type boolean")]
     [InlineData("group.max.session.timeout.ms", "5999", "must not exceed")]
-    [InlineData("min.insync.replicas", "2", "expected one of auto.create.topics.enable")]
+    [InlineData("num.io.threads", "2", "expected one of auto.create.topics.enable")]
     [InlineData("log.retention.hours", null, "not a cluster default")]
     public async Task Refuse_wrong_names_and_values(string name, string? value, string why)
     {

@@ -45,7 +45,6 @@ public sealed class Settings_of_a_topic
 
     /// <summary>To take and ignore them would lose data, or what the user relies on.</summary>
     [Theory]
-    [InlineData("cleanup.policy", "")]
     [InlineData("cleanup.policy", "compact,archive")]
     [InlineData("remote.storage.enable", "true")]
     [InlineData("unclean.leader.election.enable", "true")]

@@ -1,4 +1,5 @@
 using Skep.Api;
+using Skep.Manager;
 using Skep.Store.Durability;
 using Skep.Store.Members;
 using Skep.Streams.Metadata;
@@ -10,8 +11,9 @@ namespace Skep.Node.Services.Streams;
 internal sealed class ManagerLevels(DurableStore store)
 {
     private string[] _nodes = [];
+    private bool _isFinalized;
 
-    /// <summary>The lowest level of any manager; null while one has not described itself.</summary>
+    /// <summary>The lowest level of any manager, or of one that a downgrade could bring back; null while one is unknown.</summary>
     public int? Lowest()
     {
         MembersView members = store.Members.View;
@@ -22,7 +24,9 @@ internal sealed class ManagerLevels(DurableStore store)
         }
 
         int?[] levels = store.Store.Read(v => Array.ConvertAll(_nodes, n => LevelOf(v.Get<SwarmNode>(n))));
-        return levels.Length < members.Members.Count || levels.Contains(null) ? null : levels.Min();
+        _isFinalized = _isFinalized || store.Store.Read(static v => FinalizedRelease.Has(v, Feature.StreamsLevel4));
+        int highest = _isFinalized ? StreamsLevel.Supported : StreamsLevel.Third;
+        return levels.Length < members.Members.Count || levels.Contains(null) ? null : levels.Append(highest).Min();
     }
 
     private static int? LevelOf(SwarmNode? node) => node?.Description is not { } description ? null

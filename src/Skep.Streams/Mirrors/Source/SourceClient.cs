@@ -6,7 +6,7 @@ using Skep.V1;
 namespace Skep.Streams.Mirrors.Source;
 
 /// <summary>
-/// Sends requests to a mirror's source, one at a time. It connects on demand and never retries. Every failure of the source is an
+/// Sends requests to a mirror's source, one at a time. It connects on demand. Every failure of the source is an
 /// <see cref="IOException"/>.
 /// </summary>
 internal sealed class SourceClient(MirrorSource source, SourceDialer dial, TimeProvider time) : IDisposable
@@ -80,6 +80,23 @@ internal sealed class SourceClient(MirrorSource source, SourceDialer dial, TimeP
     public async Task<TResponse> SendAsync<TResponse>(DnsEndPoint broker, IKafkaStructure request, CancellationToken ct)
         where TResponse : IKafkaMessage<TResponse>
     {
+        bool wasConnected = _connections.ContainsKey(broker);
+        try
+        {
+            return await SendOnceAsync<TResponse>(broker, request, ct);
+        }
+        catch (IOException e) when (wasConnected && e.InnerException is IOException)
+        {
+            // Kafka closes a connection that is idle, or whose SASL session has expired. All requests only read, so they can be repeated.
+            return await SendOnceAsync<TResponse>(broker, request, ct);
+        }
+    }
+
+    public void Dispose() => Array.ForEach([.. _connections.Keys], Close);
+
+    private async Task<TResponse> SendOnceAsync<TResponse>(DnsEndPoint broker, IKafkaStructure request, CancellationToken ct)
+        where TResponse : IKafkaMessage<TResponse>
+    {
         TimeSpan limit = request is FetchRequest ? FetchTimeout : Timeout;
         using var timeout = new CancellationTokenSource(limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
@@ -101,8 +118,6 @@ internal sealed class SourceClient(MirrorSource source, SourceDialer dial, TimeP
             throw new IOException($"{broker.Host}:{broker.Port}: {reason.TrimEnd('.')}", e);
         }
     }
-
-    public void Dispose() => Array.ForEach([.. _connections.Keys], Close);
 
     private static void RequireVersions(ApiVersionsResponse offered)
     {

@@ -25,7 +25,11 @@ internal sealed class SourceConnection(BrokerConnection connection) : ISourceCon
         var options = new KafkaClientOptions("skep-mirror", [broker])
         {
             Tls = () => TlsOf(source),
-            Login = source.User.Length > 0 ? new SaslLogin(source.User, source.Password) { Mechanism = source.Mechanism } : null,
+            Login = source.User.Length == 0 ? null : new SaslLogin(source.User, source.Password)
+            {
+                Mechanism = source.Mechanism,
+                AllowsPlainWithoutTls = source.AllowsPlainWithoutTls,
+            },
         };
         return new SourceConnection(await BrokerConnection.ConnectAsync(broker.Host, broker.Port, options, ct));
     }

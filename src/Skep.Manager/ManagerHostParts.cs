@@ -1,3 +1,4 @@
+using Skep.Api;
 using Skep.Identity.Keys;
 using Skep.Manager.Loops;
 using Skep.Manager.Scheduling;
@@ -31,6 +32,9 @@ public sealed class ManagerHostParts
 
     /// <summary>The state of streams, for problems and autoscaling.</summary>
     public required StreamsFacts Streams { get; init; }
+
+    /// <summary>Backs up and restores topics.</summary>
+    public required IStreamsRecords Records { get; init; }
 
     /// <summary>The URL for the links in alerts; null if no manager serves the console.</summary>
     public required Func<string?> ConsoleUrl { get; init; }

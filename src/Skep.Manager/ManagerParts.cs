@@ -23,7 +23,7 @@ public sealed class ManagerParts : IAsyncDisposable
         var tasks = new TasksArea(_manager, host.Fleet);
         Nodes = new(_manager, host.Keys, host.Transport);
         Quorum = new(_manager, Nodes, host.Groups, host.Transport.Reach);
-        Storage = new(_manager, tasks, Nodes, Quorum, host.ImageDirectory, StoredDeployments.PendingSpecs);
+        Storage = new(_manager, tasks, Nodes, Quorum, host.Records, host.ImageDirectory, StoredDeployments.PendingSpecs);
         Traffic = new(_manager, Nodes);
         ControlArea.Register(_manager, Quorum, Storage);
         Status = new(_manager, tasks, Nodes, Quorum, Storage, Traffic, host);

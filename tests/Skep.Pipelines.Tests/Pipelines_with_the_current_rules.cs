@@ -31,6 +31,21 @@ public sealed class Pipelines_with_the_current_rules
         Assert.Equal(3_000, Sum(results, "records"));
     }
 
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("not JSON")]
+    [InlineData("{\"ts\":\"2099-01-01T00:00:00Z\"}")]
+    public async Task Take_no_record_without_a_usable_time_for_a_confirmation(string unusable)
+    {
+        List<string> records = [.. Enumerable.Range(0, 300).Select(static second => $"{{\"ts\":{StartMs + (second * 1_000L)}}}")];
+        records.InsertRange(100, [$"{{\"ts\":{StartMs + (30 * Minute)}}}", unusable, unusable]);
+
+        List<JsonElement> results = await RunAsync(Current(Counting), records);
+
+        Assert.Equal([60, 60, 60, 60, 60], results.Select(static result => result.GetProperty("count").GetInt32()));
+        Assert.Equal(303, Sum(results, "records"));
+    }
+
     [Fact]
     public async Task Believe_a_leap_that_the_next_record_confirms_or_that_none_follows()
     {

@@ -1,9 +1,11 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
+using Skep.Api;
 using Skep.Manager.Images;
 using Skep.Manager.VolumeOperations;
 using Skep.Manager.Volumes;
 using Skep.Store;
+using Skep.V1;
 
 namespace Skep.Manager;
 
@@ -16,6 +18,7 @@ public sealed class StorageArea
         TasksArea tasks,
         NodesArea nodes,
         QuorumArea quorum,
+        IStreamsRecords records,
         string imageDirectory,
         Func<IStoreLists, IEnumerable<ServiceSpec>> pendingSpecs)
     {
@@ -28,10 +31,12 @@ public sealed class StorageArea
             FindDirectories = NodeVolumes.FindDirectoriesAsync,
         });
 
-        // An operation without a node backs up the cluster's own state.
+        IVolumeSession OpenHere(VolumeSessionRequest request) => request.Volume == VolumeBackups.Streams
+            ? new StreamsSession(records, request.Streams ?? new(), time)
+            : new ClusterStateSession(quorum.Managers.WriteBackupAsync, time);
         OpenVolumeSession openVolume = (nodeId, request, ct) => nodeId.Length > 0
             ? NodeVolumeSession.OpenAsync(nodes.Broker, store, time, nodeId, request, ct)
-            : Task.FromResult<IVolumeSession>(new ClusterStateSession(quorum.Managers.WriteBackupAsync, time));
+            : Task.FromResult(OpenHere(request));
         var volumeOperator = new VolumeOperator(store, openVolume, time, manager.Logger<VolumeOperator>());
         manager.AddService(new VolumeOperationsService(store, tasks.Fleet, volumeOperator, openVolume, time));
         manager.AddLeaderLoops(volumeOperator);

@@ -74,6 +74,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             Fleet = services.Fleet,
             LeaderLoops = services.LeaderLoops,
             Streams = services.Streams,
+            Records = services.Records,
             ConsoleUrl = services.ConsoleUrl,
         };
         _parts = new ManagerParts(Store, node.Identity, hostParts, node.Time, node.Logs);

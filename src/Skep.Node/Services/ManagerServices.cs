@@ -4,6 +4,7 @@ using System.Net;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Skep.Api;
 using Skep.Manager;
 using Skep.Manager.Backups;
 using Skep.Manager.Loops;
@@ -43,6 +44,8 @@ internal sealed partial class ManagerServices : IAsyncDisposable
     public SharedFleet Fleet => _node.Fleet;
 
     public StreamsFacts Streams => _services.OfType<StreamsOnManager>().Single().Facts;
+
+    public IStreamsRecords Records => _services.OfType<StreamsOnManager>().Single().Records;
 
     public Func<string?> ConsoleUrl => _services.OfType<ConsoleOnManager>().Single().Url;
 

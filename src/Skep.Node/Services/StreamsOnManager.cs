@@ -15,6 +15,7 @@ using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.Store.Groups;
 using Skep.Store.Members;
+using Skep.Streams.Backups;
 using Skep.Streams.Managers;
 using Skep.Streams.Mirrors;
 using Skep.Streams.Overview;
@@ -50,6 +51,7 @@ internal sealed class StreamsOnManager : IManagerService
             knowsLeader: () => node.Store.Members.View.LeaderId != 0,
             node.Time);
         Credentials = new ScramCredentials(_service, node.Time);
+        Records = new RecordBackups(_service, node.Time);
         _overview = new StreamsOverviewService(_service, _service.NameOfNode);
         _mirrors = new MirrorService(_service, node.Time, node.Logs);
         Groups =
@@ -63,6 +65,8 @@ internal sealed class StreamsOnManager : IManagerService
 
     /// <summary>The users' SCRAM credentials.</summary>
     public ScramCredentials Credentials { get; }
+
+    public IStreamsRecords Records { get; }
 
     public StreamsFacts Facts => new(_overview.Describe, _overview.NodesOfDownBrokers, _overview.LagOf);
 

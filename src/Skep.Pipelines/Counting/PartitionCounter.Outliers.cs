@@ -2,10 +2,13 @@ namespace Skep.Pipelines.Counting;
 
 /// <summary>
 /// One wrong time must not close a window, or all the right ones after it would be late. The clock cannot tell in a backlog. So a record
-/// that is far ahead of those before it is held back until the next one shows whether the time has really moved.
+/// that is far ahead of those before it is held back until the next one with a usable time shows whether the time has really moved.
 /// </summary>
 public sealed partial class PartitionCounter
 {
+    private const int MaxHeldBytes = 1024 * 1024;
+    private const int BytesPerHeldRecord = 64;
+
     private Suspect? _suspect;
 
     // The latest time that was believed; none yet, so the first record needs a second too.
@@ -30,10 +33,24 @@ public sealed partial class PartitionCounter
         }
         else
         {
-            Count(suspect.Value, suspect.TimeMs);
+            Count(suspect);
         }
 
         return true;
+    }
+
+    private bool TryHoldBack(long offset, long? time, ReadOnlySpan<byte> value, long nowMs)
+    {
+        bool isUsable = time <= nowMs + _graceMs;
+        if (_suspect is { HeldBytes: < MaxHeldBytes } suspect && !isUsable)
+        {
+            suspect.Followers.Add((value.ToArray(), time));
+            suspect.HeldBytes += value.Length + BytesPerHeldRecord;
+            return true;
+        }
+
+        JudgeSuspect(time, nowMs);
+        return TrySuspect(offset, time, value, nowMs);
     }
 
     // Holds a record back if it would open or close a window by a leap.
@@ -64,8 +81,20 @@ public sealed partial class PartitionCounter
             EndsBefore(suspect.Offset, nextMs, nowMs);
         }
 
-        Count(suspect.Value, suspect.TimeMs);
+        Count(suspect);
     }
 
-    private sealed record Suspect(long Offset, long TimeMs, byte[] Value);
+    private void Count(Suspect suspect)
+    {
+        Count(suspect.Value, suspect.TimeMs);
+        suspect.Followers.ForEach(follower => Count(follower.Value, follower.TimeMs));
+    }
+
+    private sealed record Suspect(long Offset, long TimeMs, byte[] Value)
+    {
+        /// <summary>The records after it that have no time, or one ahead of the clock.</summary>
+        public List<(byte[] Value, long? TimeMs)> Followers { get; } = [];
+
+        public int HeldBytes { get; set; }
+    }
 }

@@ -275,8 +275,7 @@ public sealed partial class PartitionCounter
 
             long? timeMs = TimeOf(
                 records.Current.Value, batch.HasBrokerTimes ? batch.MaxTimestamp : batch.BaseTimestamp + records.Current.TimestampDelta);
-            JudgeSuspect(timeMs, nowMs);
-            if (!TrySuspect(offset, timeMs, records.Current.Value, nowMs))
+            if (!TryHoldBack(offset, timeMs, records.Current.Value, nowMs))
             {
                 if (EndsBefore(offset, timeMs, nowMs))
                 {

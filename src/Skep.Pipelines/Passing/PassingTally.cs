@@ -4,7 +4,7 @@ namespace Skep.Pipelines.Passing;
 
 /// <summary>What has become of a partition's records since the pipeline's start. It is committed with the partition's offset.</summary>
 /// <param name="Skipped">Those that are not JSON, lack a field that is needed, are corrupt, or were deleted before they were read.</param>
-/// <param name="Unremembered">Those among the passed ones whose value did not fit into the full filter of <c>unique</c>.</param>
+/// <param name="Unremembered">Those that have passed since the filter of <c>unique</c> became full.</param>
 public readonly record struct PassingTally(long Passed, long Filtered, long Repeated, long Skipped, long Unremembered)
 {
     public string Text => FormattableString.Invariant($"passed={Passed}")

@@ -74,7 +74,9 @@ public sealed class PassingTask(
         await (isStarting ? LoadSeenKeysAsync(committed.NextPart, ct) : Task.CompletedTask);
         for (int partition = slot - 1; partition < count; partition += definition.Tasks)
         {
-            _places.TryAdd(partition, new(committed.Of(partition)?.Offset ?? 0, committed.TallyOf(partition)));
+            // An update may have made room in the filter.
+            PassingTally tally = committed.TallyOf(partition);
+            _places.TryAdd(partition, new(committed.Of(partition)?.Offset ?? 0, IsFilterFull ? tally : tally with { Unremembered = 0 }));
         }
 
         _partitionsAt = time.GetUtcNow();

@@ -116,10 +116,10 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
     public async Task<List<BackupSnapshot>> ListAsync(CancellationToken ct) =>
         [.. (await SnapshotsAsync(ct)).Where(static s => s.Tag == Verified).Select(static s => s.Snapshot)];
 
-    /// <summary>Restores a verified snapshot to a volume's staging directory.</summary>
+    /// <summary>Chooses a verified snapshot.</summary>
     /// <param name="id">An ID or its prefix; empty for the latest, of this cluster if it has one.</param>
     /// <param name="isDump">The kind of snapshot that the caller expects.</param>
-    public async Task<BackupSnapshot> FetchAsync(string id, bool isDump, VolumeDirectory volume, CancellationToken ct)
+    public async Task<BackupSnapshot> FindAsync(string id, bool isDump, CancellationToken ct)
     {
         BackupSnapshot snapshot = (await ListAsync(ct)).FindAll(s => s.Id.StartsWith(id, StringComparison.Ordinal)) switch
         {
@@ -140,10 +140,19 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
             throw new IOException(
                 $"snapshot {snapshot.Id[..8]} {VolumeBackups.HowToRestore(snapshot.IsDump)}, or choose another with --snapshot");
         }
+        return snapshot;
+    }
+
+    public Task ReadDumpAsync(BackupSnapshot snapshot, Stream target, CancellationToken ct) => DumpAsync(snapshot.Id, DumpPath, target, ct);
+
+    /// <summary>Restores the snapshot that <see cref="FindAsync"/> chooses to a volume's staging directory.</summary>
+    public async Task<BackupSnapshot> FetchAsync(string id, bool isDump, VolumeDirectory volume, CancellationToken ct)
+    {
+        BackupSnapshot snapshot = await FindAsync(id, isDump, ct);
         if (isDump)
         {
             await using FileStream file = File.Create(volume.StagedDump);
-            await DumpAsync(snapshot.Id, DumpPath, file, ct);
+            await ReadDumpAsync(snapshot, file, ct);
             return snapshot;
         }
         string[] sparse = (await OutputAsync(["restore", "--help"], ct)).Contains("--sparse", StringComparison.Ordinal) ? ["--sparse"] : [];

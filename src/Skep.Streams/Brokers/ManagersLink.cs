@@ -35,6 +35,8 @@ internal interface IManagersListener
     void OnMarkers(WriteMarkers request);
 
     void OnReadLatest(ReadLatest request);
+
+    void OnCopy(CopyRecords request);
 }
 
 /// <summary>
@@ -343,6 +345,10 @@ internal sealed partial class ManagersLink : IAsyncDisposable
                 break;
             case ManagersMessage.MessageOneofCase.Latest:
                 _listener.OnReadLatest(message.Latest);
+                break;
+            case ManagersMessage.MessageOneofCase.Copy:
+                ApplyMetadata();
+                _listener.OnCopy(message.Copy);
                 break;
             case ManagersMessage.MessageOneofCase.Stopped:
                 ApplyMetadata();

@@ -96,10 +96,12 @@ internal sealed partial class Replica
     private void AppendAtEnd(Span<byte> batch, short acks, TimeSpan expires, Acknowledgement result)
     {
         HearFollowers();
-        result.BaseOffset = End;
-        RecordBatch.SetPlace(batch, End, _leader!.State.LeaderEpoch);
         try
         {
+            // The gap comes only with a record after it, so that consumers find the end of the log where its last record is.
+            AppendGap(_leader!.State.MinNextOffset, _leader.State.LeaderEpoch);
+            result.BaseOffset = End;
+            RecordBatch.SetPlace(batch, End, _leader.State.LeaderEpoch);
             _log.Append(batch);
         }
         catch (IOException e)

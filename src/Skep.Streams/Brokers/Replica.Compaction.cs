@@ -49,7 +49,13 @@ internal sealed partial class Replica
 
             long purgeable = Math.Min(_purgeableBefore, progress.ExpiredBefore);
             settings = isRetry ? settings with { MinDirtyRatio = 0 } : settings;
-            return _log.PrepareCompaction(settings, purgeable) is { } limit ? new CompactionRound(_log, limit, purgeable) : null;
+            if (_log.PrepareCompaction(settings, purgeable) is not { } limit)
+            {
+                return null;
+            }
+
+            _compactsBefore = Math.Max(_compactsBefore, limit);
+            return new CompactionRound(_log, limit, purgeable);
         }
     }
 

@@ -80,7 +80,8 @@ internal sealed partial class Replica
                 return new Records(KafkaError.NotLeader);
             }
 
-            if (offset < Start || offset > End)
+            // A consumer that has read lost records waits for the next new one.
+            if (offset < Start || offset > Math.Max(End, State!.MinNextOffset))
             {
                 return new Records(KafkaError.OffsetOutOfRange);
             }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Skep.Kafka;
+using Skep.Kafka.Client;
 using Skep.Streams.Brokers;
 using Skep.Streams.Storage;
 
@@ -11,13 +12,16 @@ namespace Skep.Streams.Clients;
 /// </summary>
 internal static class EmptyBatches
 {
+    // That of kafka-go's Reader, which delivers markers as records, and handles a single empty batch. No other current client uses it.
+    private const short VersionOfKafkaGo = 10;
+
     // No producer has this id.
     private static readonly TransactionMarker Filler = new(ProducerId: 0, ProducerEpoch: 0, IsCommit: true, CoordinatorEpoch: 0, Number: 0);
 
     /// <summary>
     /// Removes them, in the same buffer. If nothing else remains, a transaction marker at their last offset takes the consumer past them.
     /// </summary>
-    public static Records Omit(Records read)
+    public static Records Omit(Records read, short fetchVersion)
     {
         if (read.Buffer is not { } buffer)
         {
@@ -43,7 +47,7 @@ internal static class EmptyBatches
             return read with { Length = kept };
         }
 
-        byte[] marker = Filler.ToBatch(timestamp: 0);
+        byte[] marker = fetchVersion == VersionOfKafkaGo ? CommittedBatches.Empty(lastOffset, 0) : Filler.ToBatch(timestamp: 0);
         RecordBatch.SetPlace(marker, lastOffset, leaderEpoch);
         ArrayPool<byte>.Shared.Return(buffer);
         buffer = ArrayPool<byte>.Shared.Rent(marker.Length);

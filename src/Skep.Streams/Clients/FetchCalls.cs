@@ -83,7 +83,11 @@ internal sealed class FetchCalls(LocalBroker broker)
                     : known is null || (uint)partition.Index >= (uint)known.Partitions.Length ? KafkaError.UnknownTopicOrPartition
                     : replica is null ? KafkaError.NotLeader
                     : (short)0;
-                fetches.Add(new PartitionFetch(topic, partition, replica, known, error) { IsStableOnly = request.IsolationLevel == 1 });
+                fetches.Add(new PartitionFetch(topic, partition, replica, known, error)
+                {
+                    IsStableOnly = request.IsolationLevel == 1,
+                    Version = pending.Version,
+                });
             }
         }
 
@@ -158,14 +162,18 @@ internal sealed class FetchCalls(LocalBroker broker)
 
         public bool IsStableOnly { get; init; }
 
+        /// <summary>Of the request.</summary>
+        public short Version { get; init; }
+
         public Records Records { get; private set; } = new(error);
 
         public void Read(int maxBytes, bool isFirst, bool mayBeDeposed)
         {
             if (replica is not null)
             {
-                Records = EmptyBatches.Omit(replica.ReadCommitted(
-                    partition.FetchOffset, maxBytes, partition.CurrentLeaderEpoch, isFirst, mayBeDeposed, IsStableOnly));
+                Records read = replica.ReadCommitted(
+                    partition.FetchOffset, maxBytes, partition.CurrentLeaderEpoch, isFirst, mayBeDeposed, IsStableOnly);
+                Records = EmptyBatches.Omit(read, Version);
             }
         }
 

@@ -15,6 +15,8 @@ internal sealed class MetadataCalls(LocalBroker broker)
     private const short FirstVersionWithCreation = 4;
     private const short FirstVersionWithoutNames = 12;
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(3);
+    private const short FirstVersionWithEpochs = 7;
+
     private static readonly TimeSpan FlushTime = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Lists the supported APIs. A client that uses a later version gets a version 0 response, and retries.</summary>
@@ -75,11 +77,14 @@ internal sealed class MetadataCalls(LocalBroker broker)
         }
 
         MetadataTopic[] topics = wantsAll
-            ? [.. now.Names.Values.Select(id => now.Topics[id])
+            ? [.. now.ListedNames.Select(name => now.Find(name)!)
                 .Where(t => permissions.Allow(StreamsOperation.Describe, StreamsResource.Topic, t.Name))
                 .Select(t => Describe(now, t, request, permissions))]
             : Array.ConvertAll(request.Topics!, Find);
-        bool isOutdated = broker.Managers.IsUnreachable && DisownIsolated(topics);
+
+        // A new kafkajs client asks only its first broker until all partitions have a leader, and never learns of the other brokers.
+        bool needsLeaders = broker.IsCutOff && pending.Version < FirstVersionWithEpochs && !pending.Connection.NamesItsSoftware;
+        bool isOutdated = broker.Managers.IsUnreachable && DisownIsolated(topics, needsLeaders);
         using var outgoing = Outgoing.Defer();
         pending.Complete(new MetadataResponse
         {
@@ -217,7 +222,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
         isRequested ? broker.Metadata.Access.Of(caller).OperationsOn(StreamsResource.Cluster, Acl.ClusterName) : int.MinValue;
 
     // Shows no leader for the partitions that this broker has given up, and returns whether there are any.
-    private bool DisownIsolated(MetadataTopic[] topics)
+    private bool DisownIsolated(MetadataTopic[] topics, bool guessesLeaders)
     {
         List<MetadataPartition> isolated =
         [
@@ -226,7 +231,12 @@ internal sealed class MetadataCalls(LocalBroker broker)
                where broker.Find(new(topic.TopicId, partition.Index)) is { IsIsolated: true }
                select partition,
         ];
-        isolated.ForEach(static partition => (partition.LeaderId, partition.ErrorCode) = (-1, KafkaError.LeaderNotAvailable));
+        foreach (MetadataPartition partition in isolated)
+        {
+            int successor = guessesLeaders ? partition.IsrNodes.FirstOrDefault(id => id != partition.LeaderId, -1) : -1;
+            (partition.LeaderId, partition.ErrorCode) = (successor, successor < 0 ? KafkaError.LeaderNotAvailable : (short)0);
+        }
+
         return isolated.Count > 0;
     }
 

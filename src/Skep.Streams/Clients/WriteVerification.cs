@@ -48,6 +48,9 @@ internal sealed class WriteVerification(LocalBroker broker, string transactional
             (Replica replica, Memory<byte> batch, VerificationGuard guard, Acknowledgement result) = _writes[i];
             switch ((short)response.Verdict.Errors[i])
             {
+                case 0 when addsPartitions && LacksPredecessor(replica, batch.Span):
+                    result.Complete(KafkaError.OutOfOrderSequence, "the first batch of a transaction must have sequence 0");
+                    break;
                 case 0:
                     guard = addsPartitions ? guard with { Number = response.Verdict.Number } : guard;
                     replica.Append(batch, acks: -1, expires, result, broker.Managers.MayBeFenced, guard);
@@ -78,4 +81,7 @@ internal sealed class WriteVerification(LocalBroker broker, string transactional
 
         return true;
     }
+
+    private static bool LacksPredecessor(Replica replica, ReadOnlySpan<byte> bytes) =>
+        RecordBatch.TryRead(bytes, out RecordBatch batch) && batch.BaseSequence != 0 && !replica.KnowsSequenceOf(batch.ProducerId);
 }

@@ -54,6 +54,23 @@ internal sealed partial class GroupCoordinator
         }
     }
 
+    // Admin clients remove members of both protocols with LeaveGroup. Null for a classic group. The next tick stores the change.
+    private LeaveGroupResponse? TryRemoveAssigned(LeaveGroupRequest request)
+    {
+        lock (_gate)
+        {
+            return !Leads() || FindAssigned(request.GroupId) is not { } live ? null : new()
+            {
+                Members = [.. request.Members.Select(member => new LeftMember
+                {
+                    MemberId = member.MemberId,
+                    GroupInstanceId = member.GroupInstanceId,
+                    ErrorCode = live.Group.Expel(member.MemberId, member.GroupInstanceId),
+                })],
+            };
+        }
+    }
+
     // Null if the name is unused, or belongs to a classic group.
     private LiveGroup? FindAssigned(string id)
     {

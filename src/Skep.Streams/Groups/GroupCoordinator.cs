@@ -124,6 +124,11 @@ internal sealed partial class GroupCoordinator(GroupTable table, Func<StreamsMet
             return new LeaveGroupResponse { ErrorCode = With(request.GroupId, g => g.Leave(request.MemberId, null, Now)) };
         }
 
+        if (TryRemoveAssigned(request) is { } removed)
+        {
+            return removed;
+        }
+
         var response = new LeaveGroupResponse();
         response.ErrorCode = With(request.GroupId, group =>
         {

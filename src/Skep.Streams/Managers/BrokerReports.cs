@@ -32,6 +32,9 @@ internal sealed class BrokerReports
             .Where(static f => f is { Kind: BrokerFault.Types.Kind.UnreachableLeader, IsResolved: false }).Select(static f => f.Peer),
     ];
 
+    /// <summary>The highest offset that a group has committed for a partition; 0 for none.</summary>
+    public Func<PartitionId, long> HighestCommitted { get; init; } = static _ => 0;
+
     /// <summary>The command that elects the live replica with the longest log: the highest last epoch, then the highest offset.</summary>
     /// <returns>null while a live replica has not reported its log, or none is alive.</returns>
     public StreamsCommand? ElectLongest(StreamsMetadata metadata, Topic topic, int index)
@@ -57,6 +60,9 @@ internal sealed class BrokerReports
                 IsUnclean = true,
                 Longest = logs.MaxBy(static l => (l.End.LastEpoch, l.End.EndOffset)).Broker,
                 LeaderEpoch = state.LeaderEpoch,
+                MinNextOffset = metadata.Level < StreamsLevel.Fourth ? 0
+                    : logs.Select(static l => l.End.EndOffset).Concat([state.MinNextOffset, HighestCommitted(new(topic.Id, index))]).Max()
+                        + PartitionState.OffsetsOfLostTail,
             },
         };
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Docker.Swarmkit.V1;
+using Google.Protobuf;
 using Grpc.Core;
 using Skep.Raft;
 using Skep.Streams.Metadata;
@@ -16,6 +17,7 @@ internal sealed class BrokerSession : IDisposable
     private const int MaxWaiting = 65_536;
     private const int MaxRecords = 5_000;
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(30);
     private static readonly WriteOptions MoreFollows = new(WriteFlags.BufferHint);
 
     private readonly StreamsService _managers;
@@ -24,6 +26,8 @@ internal sealed class BrokerSession : IDisposable
     private readonly ConcurrentDictionary<long, TaskCompletionSource<BrokerMessage?>> _requests = [];
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _ending;
+    private readonly CancellationToken _ended;
+    private readonly RecordParts _copiedParts = new();
     private Action _unfollow = static () => { };
     private readonly Lock _gate = new();
     private int _broker;
@@ -35,8 +39,11 @@ internal sealed class BrokerSession : IDisposable
     private long _seen;
     private TaskCompletionSource _hasSeen = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public BrokerSession(StreamsService managers, TimeProvider time, CancellationToken ct) =>
+    public BrokerSession(StreamsService managers, TimeProvider time, CancellationToken ct)
+    {
         (_managers, _time, _ending) = (managers, time, CancellationTokenSource.CreateLinkedTokenSource(ct));
+        _ended = _ending.Token;
+    }
 
     /// <summary>Serves the broker until it goes away.</summary>
     /// <param name="from">Its messages.</param>
@@ -105,6 +112,7 @@ internal sealed class BrokerSession : IDisposable
     public async Task WaitAsync()
     {
         long sent = Interlocked.Read(ref _sent);
+        using CancellationTokenRegistration ending = _ended.Register(() => NoteSeen(long.MaxValue));
         while (true)
         {
             Task seen;
@@ -118,7 +126,7 @@ internal sealed class BrokerSession : IDisposable
                 seen = _hasSeen.Task;
             }
 
-            await seen.WaitAsync(_ending.Token);
+            await seen;
         }
     }
 
@@ -128,21 +136,32 @@ internal sealed class BrokerSession : IDisposable
     public async Task<IReadOnlyList<PartitionKey>> WriteMarkersAsync(WriteMarkers request)
     {
         request.Id = Interlocked.Increment(ref _lastRequest);
-        return (await RequestAsync(request.Id, new() { Markers = request }))?.Markers?.Partitions ?? [];
+        return (await RequestAsync(request.Id, new() { Markers = request }, RequestTimeout))?.Markers?.Partitions ?? [];
     }
 
     /// <summary>Null if the broker does not respond in time. One of 0.2.0 never does.</summary>
     public async Task<LatestRecords?> ReadLatestAsync(PartitionKey partition)
     {
         long id = Interlocked.Increment(ref _lastRequest);
-        return (await RequestAsync(id, new() { Latest = new() { Id = id, Partition = partition } }))?.Latest;
+        return (await RequestAsync(id, new() { Latest = new() { Id = id, Partition = partition } }, RequestTimeout))?.Latest;
     }
 
-    private async Task<BrokerMessage?> RequestAsync(long id, ManagersMessage request)
+    /// <summary>Null if the broker does not respond in time.</summary>
+    public async Task<CopiedRecords?> CopyAsync(CopyRecords request, CancellationToken ct)
+    {
+        // A response may arrive in a later session, even at another manager.
+        long id = Random.Shared.NextInt64(int.MaxValue, long.MaxValue);
+        (List<ByteString> ahead, ByteString last) = RecordParts.Split(request.Batches.Memory);
+        ahead.ForEach(part => Send(new ManagersMessage { Copy = new() { Id = id, Batches = part, IsPart = true } }));
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _ended);
+        return (await RequestAsync(id, new() { Copy = new(request) { Id = id, Batches = last } }, CopyTimeout, either.Token))?.Copied;
+    }
+
+    private async Task<BrokerMessage?> RequestAsync(long id, ManagersMessage request, TimeSpan timeout, CancellationToken ct = default)
     {
         TaskCompletionSource<BrokerMessage?> responded = _requests[id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Send(request);
-        BrokerMessage? response = await responded.OrNullAfterAsync(RequestTimeout, _time);
+        BrokerMessage? response = await responded.OrNullAfterAsync(timeout, _time, ct);
         _requests.TryRemove(id, out _);
         return response;
     }
@@ -236,13 +255,7 @@ internal sealed class BrokerSession : IDisposable
                 await ProposeAsync(new StreamsCommand { Serve = new BrokerEpoch { Broker = _broker, Epoch = message.Serving } });
                 break;
             case BrokerMessage.MessageOneofCase.Seen:
-                lock (_gate)
-                {
-                    _seen = message.Seen;
-                    _hasSeen.TrySetResult();
-                    _hasSeen = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                }
-
+                NoteSeen(message.Seen);
                 break;
             case BrokerMessage.MessageOneofCase.InSync:
                 _ = ChangeInSyncAsync(message.InSync);
@@ -256,6 +269,9 @@ internal sealed class BrokerSession : IDisposable
             case BrokerMessage.MessageOneofCase.Markers or BrokerMessage.MessageOneofCase.Latest:
                 _requests.GetValueOrDefault(message.Markers?.Id ?? message.Latest.Id)?.TrySetResult(message);
                 break;
+            case BrokerMessage.MessageOneofCase.Copied when _requests.TryGetValue(message.Copied.Id, out var request):
+                TakeCopied(message, request);
+                break;
             case BrokerMessage.MessageOneofCase.Disk:
                 _managers.Measure(_broker, _epoch, message.Disk);
                 break;
@@ -267,6 +283,29 @@ internal sealed class BrokerSession : IDisposable
             default:
                 break;
         }
+    }
+
+    private void NoteSeen(long number)
+    {
+        lock (_gate)
+        {
+            _seen = Math.Max(_seen, number);
+            _hasSeen.TrySetResult();
+            _hasSeen = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        }
+    }
+
+    private void TakeCopied(BrokerMessage message, TaskCompletionSource<BrokerMessage?> request)
+    {
+        CopiedRecords copied = message.Copied;
+        if (copied.IsPart)
+        {
+            _copiedParts.Add(copied.Id, copied.Batches);
+            return;
+        }
+
+        copied.Batches = _copiedParts.Join(copied.Id, copied.Batches);
+        request.TrySetResult(message);
     }
 
     private async Task ProposeAsync(StreamsCommand command)

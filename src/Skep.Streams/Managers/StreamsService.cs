@@ -8,6 +8,7 @@ using Skep.Streams.Access;
 using Skep.Streams.Groups;
 using Skep.Streams.Metadata;
 using Skep.Streams.Monitoring;
+using Skep.Streams.Storage;
 using Skep.Streams.Transactions;
 using Skep.V1;
 
@@ -73,6 +74,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     {
         _isReached = isReached;
         (ClusterId, _nodeOf, _time, _logger, _start) = (clusterId, nodeOf, time, logs.CreateLogger<StreamsService>(), time.GetTimestamp());
+        Reports = new() { HighestCommitted = HighestCommitted };
         Groups = new GroupCoordinator(_groupTable, () => _machine.Current, time);
         var guard = new AccessGuard(() => _machine.Current.Access, time, _logger);
         _topics = new TopicCalls(() => _machine.Current, ProposeAndSpreadAsync, Groups, guard);
@@ -104,7 +106,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     public Func<int?> LevelOfManagers { get; init; } = static () => null;
 
     /// <summary>The latest report of each broker. Only the leading manager has them.</summary>
-    internal BrokerReports Reports { get; } = new();
+    internal BrokerReports Reports { get; }
 
     internal Func<string> ClusterId { get; }
 
@@ -115,6 +117,8 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     internal GroupCoordinator Groups { get; }
 
     internal TransactionCoordinator Transactions { get; }
+
+    internal CoordinatorState Coordinator => _groupTable.Current;
 
     internal PartitionMover Mover { get; }
 
@@ -285,6 +289,15 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         _ when Transactions.Table.All.Values.Any(static id => id.Ended is not null || id.Open?.IsVersion2 == true) => "transaction version 2",
         _ => null,
     };
+
+    /// <summary>Null if the broker does not respond.</summary>
+    internal async Task<CopiedRecords?> CopyAsync(int broker, CopyRecords request, CancellationToken ct) =>
+        _latestSessions.GetValueOrDefault(broker) is { } session ? await session.CopyAsync(request, ct) : null;
+
+    // A client can commit any number.
+    private long HighestCommitted(PartitionId partition) => _groupTable.Groups.Values
+        .Select(group => group.Offsets.GetValueOrDefault(partition)?.Offset ?? 0)
+        .Where(static offset => offset <= Api.VolumeBackups.MaxSkippedOffsets).Append(0).Max();
 
     private async Task<long> TakeProducerIdAsync() => (await ProposeAsync(new StreamsCommand { TakeProducerIds = 1 }, default)).Number;
 

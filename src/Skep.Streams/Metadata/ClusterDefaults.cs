@@ -78,6 +78,9 @@ internal sealed class ClusterDefaults(ImmutableSortedDictionary<string, string> 
 
     public TimeSpan ConsumerSessionTimeout => TimeSpan.FromMilliseconds(Number("group.consumer.session.timeout.ms"));
 
+    /// <summary>The value of a setting in a topic that does not override it.</summary>
+    public string ValueForTopic(string setting) => ForTopic(setting)?.Value ?? KnownSetting.Find(setting)!.Default;
+
     public static bool NeedsFourthLevel(string name) => Array.Exists(OfFourthLevel, s => s.Name == name);
 
     public static ClusterDefaults From(StreamsDefaults record) => new(record.Values.ToImmutableSortedDictionary(StringComparer.Ordinal));

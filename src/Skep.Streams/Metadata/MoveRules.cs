@@ -86,7 +86,8 @@ internal static class MoveRules
                 return new Outcome(KafkaError.EligibleLeadersNotAvailable, "its replicas changed during the election; try again");
             }
 
-            changes.Records.Add(Unclean(topic, index, PartitionMoves.Lead(state with { InSync = [longest.Broker] }, longest.Broker)));
+            state = state with { InSync = [longest.Broker], MinNextOffset = Math.Max(state.MinNextOffset, command.MinNextOffset) };
+            changes.Records.Add(Unclean(topic, index, PartitionMoves.Lead(state, longest.Broker)));
             return default;
         }
 

@@ -26,6 +26,9 @@ internal sealed record StreamsMetadata
     public ImmutableSortedDictionary<string, Guid> Names { get; private init; } =
         ImmutableSortedDictionary.Create<string, Guid>(StringComparer.Ordinal);
 
+    /// <summary>The names that clients can list.</summary>
+    public IEnumerable<string> ListedNames => Names.Keys.Where(static name => !RestoreRules.IsStaged(name));
+
     /// <summary>The ids of deleted topics.</summary>
     public ImmutableHashSet<Guid> Deleted { get; private init; } = [];
 
@@ -95,7 +98,13 @@ internal sealed record StreamsMetadata
                 case StreamsRecord.RecordOneofCase.Topic:
                     Guid id = Wire.Id(record.Topic.Id);
                     var settings = new TopicSettings(record.Topic.Settings.ToImmutableSortedDictionary(StringComparer.Ordinal), defaults);
-                    topics[id] = new Topic(id, record.Topic.Name, settings, topics.GetValueOrDefault(id)?.Partitions ?? []);
+                    Topic? known = topics.GetValueOrDefault(id);
+                    if (known is not null && known.Name != record.Topic.Name)
+                    {
+                        names.Remove(known.Name);
+                    }
+
+                    topics[id] = new Topic(id, record.Topic.Name, settings, known?.Partitions ?? []);
                     names[record.Topic.Name] = id;
                     break;
                 case StreamsRecord.RecordOneofCase.Partition:
@@ -244,6 +253,7 @@ internal sealed record StreamsMetadata
             Left = [.. info.Left],
             Eligible = [.. info.Eligible],
             Suspect = [.. info.Suspect],
+            MinNextOffset = info.MinNextOffset,
         };
         if (info.Index == partitions.Count)
         {

@@ -8,7 +8,17 @@ namespace Skep.Streams.Metadata;
 /// <summary>The result of a command.</summary>
 /// <param name="Error">Kafka's error code; 0 if it was done.</param>
 /// <param name="Number">The broker's number, or the first producer id.</param>
-internal readonly record struct Outcome(short Error, string? Message = null, long Number = 0, long Epoch = 0);
+internal readonly record struct Outcome(short Error, string? Message = null, long Number = 0, long Epoch = 0)
+{
+    /// <exception cref="IOException">The command was refused.</exception>
+    public void ThrowIfRefused()
+    {
+        if (Error != 0)
+        {
+            throw new IOException(Message ?? $"the managers refused a change with error {Error}");
+        }
+    }
+}
 
 /// <summary>How commands change the metadata. It is pure, so that every manager arrives at the same state.</summary>
 internal static class StreamsRules
@@ -43,6 +53,7 @@ internal static class StreamsRules
                 AccessRecords.Change(now.Access, command.Acls, changes, allowsUnknownUsers: true),
             StreamsCommand.CommandOneofCase.Mirror => MirrorRules.Apply(now, command.Mirror, changes),
             StreamsCommand.CommandOneofCase.Quota => now.Quotas.Change(command.Quota, changes),
+            StreamsCommand.CommandOneofCase.Activate => RestoreRules.Activate(now, command.Activate, changes),
             _ => new Outcome(KafkaError.UnsupportedVersion),
         };
         return (changes, outcome);
@@ -143,7 +154,8 @@ internal static class StreamsRules
     private static Outcome Create(StreamsMetadata now, V1.CreateTopic command, StreamsRecords changes)
     {
         string name = command.Topic.Name;
-        if ((TopicName.Refusal(now, name) ?? PlaceRefusal(now, command.Partitions)) is { } refusal)
+        Outcome? ofName = command.IsStaged && now.Find(name) is null ? null : TopicName.Refusal(now, name);
+        if ((ofName ?? PlaceRefusal(now, command.Partitions)) is { } refusal)
         {
             return refusal;
         }

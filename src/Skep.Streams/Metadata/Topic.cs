@@ -44,6 +44,7 @@ internal sealed record Topic(Guid Id, string Name, TopicSettings Settings, Immut
             Left = { state.Left },
             Eligible = { state.Eligible },
             Suspect = { state.Suspect },
+            MinNextOffset = state.MinNextOffset,
         },
     };
 

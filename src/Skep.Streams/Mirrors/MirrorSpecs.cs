@@ -13,8 +13,11 @@ internal static class MirrorSpecs
     private const int MaxPatternLength = 249;
     private const int MaxSourceBytes = 256 * 1024;
 
-    public static bool Selects(MirrorSpec spec, string topic) => spec.Topics.Count == 0
-        || spec.Topics.Any(t => t.EndsWith('*') ? topic.AsSpan().StartsWith(t.AsSpan(..^1)) : t == topic);
+    public static bool Selects(MirrorSpec spec, string topic) => Selects(spec.Topics, topic);
+
+    /// <param name="patterns">Names, or prefixes that end with '*'; none for all.</param>
+    public static bool Selects(ICollection<string> patterns, string topic) => patterns.Count == 0
+        || patterns.Any(t => t.EndsWith('*') ? topic.AsSpan().StartsWith(t.AsSpan(..^1)) : t == topic);
 
     /// <summary>Why a spec is invalid; null if it is valid. The text quotes no credentials.</summary>
     public static string? Refusal(MirrorSpec spec) =>

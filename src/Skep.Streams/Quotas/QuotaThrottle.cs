@@ -11,8 +11,8 @@ internal sealed class QuotaThrottle(string rate)
     // A client may use the bytes of this much idle time at once.
     private static readonly TimeSpan Burst = TimeSpan.FromSeconds(1);
 
-    // Below the clients' request timeouts. The rest of the debt remains for the next request.
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(20);
+    // Below the idle timeout of connections. The rest of the debt remains for the next request.
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan PrunePeriod = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();

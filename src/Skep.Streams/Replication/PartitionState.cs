@@ -14,6 +14,12 @@ public sealed record PartitionState(
     /// <summary>The value of a missing leader.</summary>
     public const int NoLeader = -1;
 
+    /// <summary>How many offsets a partition skips after it may have lost its tail.</summary>
+    public const long OffsetsOfLostTail = 1_000_000_000;
+
+    /// <summary>No new record gets a lower offset. Lower ones may have been lost records', and consumers may have stored them.</summary>
+    public long MinNextOffset { get; init; }
+
     /// <summary>The target replicas of a move, the preferred leader first. Empty if there is no move.</summary>
     public ImmutableArray<int> Target { get; init; } = [];
 

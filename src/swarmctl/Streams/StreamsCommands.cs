@@ -4,7 +4,7 @@ using Swarmctl.Connection;
 namespace Swarmctl.Streams;
 
 /// <summary>
-/// <c>swarmctl streams …</c>: commands for Skep's or Kafka's brokers. Broker discovery, ACLs and mirrors use a manager's control socket.
+/// <c>swarmctl streams …</c>: commands for Skep's or Kafka's brokers. Broker discovery, ACLs, mirrors and backups use a manager's control socket.
 /// </summary>
 internal static class StreamsCommands
 {
@@ -12,6 +12,7 @@ internal static class StreamsCommands
         "streams", "Manage Kafka topics, consumer groups and ACLs; produce and consume records",
         AclCommands.Access(),
         AclCommands.Allow(),
+        RecordBackupCommands.Backup(),
         BrokersCommand.Make(),
         TopicCommands.Config(),
         ConsumeCommand.Make(),
@@ -30,6 +31,7 @@ internal static class StreamsCommands
         ProduceCommand.Make(),
         QuotaCommand.Make(),
         GroupCommands.Reset(),
+        RecordBackupCommands.Restore(),
         AclCommands.Revoke(),
         AclCommands.List(),
         TopicSketchCommands.Top(),

@@ -180,7 +180,7 @@ internal static class TopicCommands
         run.Output.Write(table);
     }
 
-    private static IEnumerable<KeyValuePair<string, string>> Pairs(IEnumerable<string> given) => given.Select(static text =>
+    public static IEnumerable<KeyValuePair<string, string>> Pairs(IEnumerable<string> given) => given.Select(static text =>
         text.Split('=', 2) is [{ Length: > 0 } key, var value]
             ? KeyValuePair.Create(key, value)
             : throw new UserException($"invalid setting \"{text}\": expected key=value, for example retention.ms=3600000"));

@@ -90,6 +90,7 @@ internal static class WhyCommand
                 $"The group {name} is rebalancing: {group.ErrorMessage ?? "waiting for its members"}.",
             "CompletingRebalance" =>
                 $"The group {name} is rebalancing: waiting for the assignment from the group leader.",
+            _ when group.Members.Length == 1 => $"The group {name} has 1 member, and a lag of {behind} records.",
             _ => $"The group {name} has {group.Members.Length} members, and a lag of {behind} records.",
         });
         reasons.AddRange(lags.Where(static l => l.Lag > 0).OrderByDescending(static l => l.Lag).Take(10).Select(l =>

@@ -13,14 +13,26 @@ namespace Swarmctl.Volumes;
 internal static class BackupCommand
 {
     private static readonly Argument<string[]> Name = CommandFactory.Words("VOLUME");
-    private static readonly Option<string> Output = CommonFlags.Text("--output", "Write the backup to this file", "file").Alias("-o");
-    private static readonly Option<bool> Force = new("--force", "-f") { Description = "Overwrite the file if it exists" };
+    public static readonly Option<string> Output = CommonFlags.Text("--output", "Write the backup to this file", "file").Alias("-o");
+    public static readonly Option<bool> Force = new("--force", "-f") { Description = "Overwrite the file if it exists" };
     private static readonly Option<string> Dump = CommonFlags.Text(
         "--command", "Back up the output of this shell command in the running task, such as pg_dump, instead of stopping the task");
 
     public static Command Make() => CommandFactory.Make(
         "backup", "Back up a volume to an encrypted file or repository; without either, run its scheduled backup now", RunAsync,
         Name, Output, Force, Repository, PassphraseFile, Dump, Service, Schedule, BackupFlags.TimeZone, Keep, MaxDowntime, Detach);
+
+    /// <summary>Backs up to the destination that the flags name.</summary>
+    public static Task RunAsync(Session s, BackupVolumeRequest request, CancellationToken ct)
+    {
+        request.File = s.Has(Output);
+        if (!request.File)
+        {
+            return ToRepositoryAsync(s, request, ct);
+        }
+        Refuse(s, "to a backup to a file", Repository, Schedule, BackupFlags.TimeZone, Keep, Detach);
+        return new BackupFile(s, TextOf(s, Output)).SaveAsync(request, s.Flags.GetValue(Force), ct);
+    }
 
     /// <summary>Starts a backup to a repository, or changes its schedule.</summary>
     public static async Task ToRepositoryAsync(Session s, BackupVolumeRequest request, CancellationToken ct)
@@ -53,17 +65,11 @@ internal static class BackupCommand
         var request = new BackupVolumeRequest
         {
             Volume = s.One(Name, VolumeCommands.NameMissing),
-            File = s.Has(Output),
             Command = TextOf(s, Dump),
             Service = TextOf(s, Service),
             MaxDowntime = DowntimeOf(s),
         };
         Refuse(s, s.Has(Dump) ? "to a command, which stops no task" : "without --command", s.Has(Dump) ? MaxDowntime : Service);
-        if (!request.File)
-        {
-            return ToRepositoryAsync(s, request, ct);
-        }
-        Refuse(s, "to a backup to a file", Repository, Schedule, BackupFlags.TimeZone, Keep, Detach);
-        return new BackupFile(s, TextOf(s, Output)).SaveAsync(request, s.Flags.GetValue(Force), ct);
+        return RunAsync(s, request, ct);
     }
 }

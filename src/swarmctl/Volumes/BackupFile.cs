@@ -53,6 +53,11 @@ internal sealed class BackupFile(Session s, string path)
         () => BackupSecret.Passphrase(BackupFlags.Passphrase(s, isNew: false)),
         async (header, content) =>
         {
+            if (header.Volume == VolumeBackups.Streams != (request.Volume == VolumeBackups.Streams))
+            {
+                string command = header.Volume == VolumeBackups.Streams ? "streams restore" : "volume restore";
+                throw new UserException($"{path} is a backup of {VolumeBackups.Subject(header.Volume)}; restore it with swarmctl {command}");
+            }
             if (header.IsDump != request.Command.Length > 0)
             {
                 throw new UserException($"{path} {VolumeBackups.HowToRestore(header.IsDump)}");

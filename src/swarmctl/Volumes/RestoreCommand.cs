@@ -11,9 +11,9 @@ namespace Swarmctl.Volumes;
 internal static class RestoreCommand
 {
     private static readonly Argument<string[]> Name = CommandFactory.Words("VOLUME");
-    private static readonly Option<string> Input = CommonFlags.Text("--input", "Read the backup from this file", "file").Alias("-i");
+    public static readonly Option<string> Input = CommonFlags.Text("--input", "Read the backup from this file", "file").Alias("-i");
     private static readonly Option<string> From = CommonFlags.Text("--from", "Restore the backup of this other volume", "volume");
-    private static readonly Option<string> Snapshot = CommonFlags.Text("--snapshot", "Snapshot to restore (default: the latest)", "id");
+    public static readonly Option<string> Snapshot = CommonFlags.Text("--snapshot", "Snapshot to restore (default: the latest)", "id");
     public static readonly Option<string> Node = CommonFlags.Text("--node", "Node for the volume (default: its present one)", "node");
     public static readonly Option<bool> Replace = new("--replace")
     {
@@ -31,14 +31,19 @@ internal static class RestoreCommand
         var request = new RestoreVolumeRequest
         {
             Volume = s.One(Name, VolumeCommands.NameMissing),
-            File = s.Has(Input),
             Command = TextOf(s, Load),
             Service = TextOf(s, Service),
             Source = TextOf(s, From),
-            Snapshot = TextOf(s, Snapshot),
             NodeId = await NodeIdAsync(s, Node, ct),
             Replace = s.Flags.GetValue(Replace),
         };
+        await RunAsync(s, request, ct);
+    }
+
+    /// <summary>Restores from the source that the flags name.</summary>
+    public static async Task RunAsync(Session s, RestoreVolumeRequest request, CancellationToken ct)
+    {
+        (request.File, request.Snapshot) = (s.Has(Input), TextOf(s, Snapshot));
         if (request.File)
         {
             Refuse(s, "to a restore from a file", Repository, From, Snapshot, Detach);

@@ -41,11 +41,7 @@ public sealed class A_consumer_at_a_former_leader
     {
         ModelPartition partition = cluster.Create([1, 2, 3]);
         partition.Write(3);
-        foreach (string other in cluster.Managers.Processes.Select(static p => p.Machine).Concat([cluster[2].Machine, cluster[3].Machine]))
-        {
-            cluster.Network.Block(cluster[1].Machine, other);
-            cluster.Network.Block(other, cluster[1].Machine);
-        }
+        cluster.CutOff(1);
 
         long end = cluster[1].Broker!.Find(partition.Id)!.End;
         Assert.Equal(0, Fetch(cluster[1], partition, end));

@@ -17,6 +17,8 @@ internal sealed class CountingApplication(SimulatedCluster cluster, string id, d
     /// <summary>Called before each request with the number of its step.</summary>
     public Action<int> BeforeStep { get; set; } = static _ => { };
 
+    public bool IsVersion2 { get; init; }
+
     public int Commits => _acknowledged.Count;
 
     /// <summary>The latest instance.</summary>
@@ -27,7 +29,7 @@ internal sealed class CountingApplication(SimulatedCluster cluster, string id, d
     {
         if (_instances is [] or [.., { Process.Runs: false } or { Running.IsCompleted: true }])
         {
-            var producer = new SimulatedProducer(cluster, id, lateShare) { TimeoutMs = 8_000 };
+            var producer = new SimulatedProducer(cluster, id, lateShare) { TimeoutMs = 8_000, IsVersion2 = IsVersion2 };
             producer.Process.Run(() => _instances.Add((producer.Process, RunAsync(producer))));
         }
     }
@@ -72,7 +74,8 @@ internal sealed class CountingApplication(SimulatedCluster cluster, string id, d
         }
 
         // Clients cannot recover from most errors, so no fault may cause any but these.
-        Assert.Contains(error, (short[])[KafkaError.ProducerFenced, KafkaError.InvalidProducerEpoch]);
+        short[] ofTimeouts = IsVersion2 ? [KafkaError.TransactionAbortable] : [];
+        Assert.Contains(error, (short[])[KafkaError.ProducerFenced, KafkaError.InvalidProducerEpoch, .. ofTimeouts]);
     }
 
     private async Task<short> TransactAsync(SimulatedProducer producer, long offset)

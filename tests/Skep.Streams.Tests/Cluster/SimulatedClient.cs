@@ -19,6 +19,16 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, SimulatedProcess
     /// <summary>The share of requests that the client gives up on and repeats elsewhere, while the original still arrives.</summary>
     public double LateShare { get; set; }
 
+    /// <summary>Runs the simulation until a request has its response; null if it gets none.</summary>
+    public T? Ask<T>(short version, IKafkaStructure request)
+        where T : class, IKafkaMessage<T>
+    {
+        Task<T?> response = null!;
+        process.Run(() => response = SendAsync<T>(version, request));
+        cluster.Until("the client gets a response", () => response.IsCompleted);
+        return response.GetAwaiter().GetResult();
+    }
+
     /// <summary>Sends a request until its error is not retriable.</summary>
     public async Task<T> RetryAsync<T>(short version, IKafkaStructure request, Func<T, short> errorOf)
         where T : class, IKafkaMessage<T>

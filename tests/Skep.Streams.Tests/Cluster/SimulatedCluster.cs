@@ -81,6 +81,19 @@ internal sealed class SimulatedCluster
         return Partitions[^1];
     }
 
+    /// <summary>A client of one broker, in a process of its own.</summary>
+    public SimulatedClient ClientOf(int broker) => new(this, new SimulatedProcess(Scheduler, "client"), () => broker);
+
+    /// <summary>Blocks all traffic between a broker and the other nodes. Clients still reach it.</summary>
+    public void CutOff(int broker)
+    {
+        foreach (string other in Managers.Processes.Select(static p => p.Machine).Concat(Brokers.Select(static b => b.Machine)))
+        {
+            Network.Block(this[broker].Machine, other);
+            Network.Block(other, this[broker].Machine);
+        }
+    }
+
     public PartitionState StateOf(PartitionId partition) => Managers.Metadata.Find(partition.Topic)!.Partitions[partition.Index];
 
     /// <summary>Whether the managers have a broker's report of an active or a resolved fault.</summary>

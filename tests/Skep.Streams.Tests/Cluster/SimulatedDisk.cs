@@ -23,7 +23,9 @@ internal sealed class SimulatedDisk : IDisk
 
     public long UsedBytes => Files.List().Sum(name => (long)Files.Content(name).Length);
 
-    public DiskCapacity Capacity => new(TotalBytes, Math.Max(0, TotalBytes - BallastBytes - UsedBytes));
+    public long SizeBytes { get; set; } = TotalBytes;
+
+    public DiskCapacity Capacity => new(SizeBytes, Math.Max(0, SizeBytes - BallastBytes - UsedBytes));
 
     public string Directory => Files.Directory;
 

@@ -11,6 +11,8 @@ internal sealed class SimulatedProducer
 {
     private const byte Transactional = 16;
 
+    private static readonly Task<short> NotNeeded = Task.FromResult<short>(0);
+
     private readonly SimulatedCluster _cluster;
     private readonly string _id;
     private readonly SimulatedClient _group;
@@ -33,6 +35,9 @@ internal sealed class SimulatedProducer
     public SimulatedClient Coordinator { get; }
 
     public int TimeoutMs { get; init; } = 60_000;
+
+    /// <summary>Whether it speaks transaction version 2, as Java 4 does.</summary>
+    public bool IsVersion2 { get; init; }
 
     public static string TopicOf(int partition) => $"topic{partition + 1}";
 
@@ -62,7 +67,7 @@ internal sealed class SimulatedProducer
 
     public Task<short> AddPartitionsAsync() => AddPartitionsAsync(_leaders.Select(static (_, i) => TopicOf(i)));
 
-    public Task<short> AddPartitionsAsync(IEnumerable<string> topics) => CallAsync<AddPartitionsToTxnResponse>(
+    public Task<short> AddPartitionsAsync(IEnumerable<string> topics) => IsVersion2 ? NotNeeded : CallAsync<AddPartitionsToTxnResponse>(
         Coordinator,
         new AddPartitionsToTxnRequest
         {
@@ -76,7 +81,7 @@ internal sealed class SimulatedProducer
     public Task<short> ProduceAsync(int partition, string value) =>
         CallAsync<ProduceResponse>(_leaders[partition], Produce(partition, value), static r => r.Responses[0].Partitions[0].ErrorCode);
 
-    public Task<short> AddGroupAsync() => CallAsync<AddOffsetsToTxnResponse>(
+    public Task<short> AddGroupAsync() => IsVersion2 ? NotNeeded : CallAsync<AddOffsetsToTxnResponse>(
         Coordinator,
         new AddOffsetsToTxnRequest { TransactionalId = _id, ProducerId = _producer, ProducerEpoch = _epoch, GroupId = _id },
         static r => r.ErrorCode);
@@ -84,21 +89,41 @@ internal sealed class SimulatedProducer
     public Task<short> CommitOffsetAsync(long offset, string member = "") =>
         CallAsync<TxnOffsetCommitResponse>(_group, Offset(offset, member), static r => r.Topics[0].Partitions[0].ErrorCode);
 
-    public Task<short> EndAsync(bool commit) => CallAsync<EndTxnResponse>(Coordinator, End(commit), static r => r.ErrorCode);
+    public async Task<short> EndAsync(bool commit)
+    {
+        EndTxnResponse response =
+            await Coordinator.RetryAsync<EndTxnResponse>(VersionOf(EndTxnResponse.Api), End(commit), static r => r.ErrorCode);
+        if (IsVersion2 && response.ErrorCode == 0)
+        {
+            (_producer, _epoch) = (response.ProducerId, response.ProducerEpoch);
+            Array.Clear(_sequences);
+        }
+
+        return response.ErrorCode;
+    }
 
     public async Task<OffsetPartition> FetchOffsetAsync(bool waits = true) => (await _group.RetryAsync<OffsetFetchResponse>(
         7,
         new OffsetFetchRequest { GroupId = _id, RequireStable = true, Topics = [new OffsetsTopic { Name = TopicOf(0), Partitions = [0] }] },
         r => waits ? r.Topics[0].Partitions[0].ErrorCode : r.ErrorCode)).Topics[0].Partitions[0];
 
-    public Action DelayProduce(int partition, string value) => _leaders[partition].Abandon<ProduceResponse>(3, Produce(partition, value));
+    public Action DelayProduce(int partition, string value) =>
+        _leaders[partition].Abandon<ProduceResponse>(VersionOf(ProduceResponse.Api), Produce(partition, value));
 
-    public Action DelayOffset(long offset) => _group.Abandon<TxnOffsetCommitResponse>(3, Offset(offset, member: ""));
+    public Action DelayOffset(long offset) =>
+        _group.Abandon<TxnOffsetCommitResponse>(VersionOf(TxnOffsetCommitResponse.Api), Offset(offset, member: ""));
 
-    public Action DelayEnd(bool commit) => Coordinator.Abandon<EndTxnResponse>(3, End(commit));
+    public Action DelayEnd(bool commit) => Coordinator.Abandon<EndTxnResponse>(VersionOf(EndTxnResponse.Api), End(commit));
 
-    private static async Task<short> CallAsync<T>(SimulatedClient client, IKafkaStructure request, Func<T, short> errorOf)
-        where T : class, IKafkaMessage<T> => errorOf(await client.RetryAsync(version: 3, request, errorOf));
+    private async Task<short> CallAsync<T>(SimulatedClient client, IKafkaStructure request, Func<T, short> errorOf)
+        where T : class, IKafkaMessage<T> => errorOf(await client.RetryAsync(VersionOf(T.Api), request, errorOf));
+
+    private short VersionOf(KafkaApi api) => (IsVersion2, api.Key) switch
+    {
+        (false, _) => 3,
+        (true, ApiKeys.Produce) => 12,
+        _ => 5,
+    };
 
     private EndTxnRequest End(bool commit) =>
         new() { TransactionalId = _id, ProducerId = _producer, ProducerEpoch = _epoch, Committed = commit };

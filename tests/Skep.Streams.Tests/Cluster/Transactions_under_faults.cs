@@ -24,11 +24,11 @@ public sealed class Transactions_under_faults
         ["the producer freezes"] = static (_, application) => application.Process.Freeze(),
     };
 
-    public static TheoryData<string> FaultNames => [.. Faults.Keys];
+    public static TheoryData<string, bool> FaultNames => [.. Faults.Keys.SelectMany(static name => new[] { (name, false), (name, true) })];
 
     [Theory]
     [MemberData(nameof(FaultNames))]
-    public void Are_atomic_whichever_step_a_fault_interrupts(string fault)
+    public void Are_atomic_whichever_step_a_fault_interrupts(string fault, bool isVersion2)
     {
         foreach (int interrupted in Enumerable.Range(0, Steps))
         {
@@ -36,7 +36,7 @@ public sealed class Transactions_under_faults
             {
                 cluster.Create([1, 2, 3]);
                 cluster.Create([2, 3, 1]);
-                var application = new CountingApplication(cluster, "a", lateShare: 0);
+                var application = new CountingApplication(cluster, "a", lateShare: 0) { IsVersion2 = isVersion2 };
                 application.Commit(2);
 
                 // During the first step, the markers of the previous transaction are in flight.
@@ -56,12 +56,15 @@ public sealed class Transactions_under_faults
         }
     }
 
-    [Fact]
-    public void Are_atomic_in_a_storm_with_late_and_duplicate_requests() => SimulatedCluster.ForSeeds(12, brokers: 4, cluster =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Are_atomic_in_a_storm_with_late_and_duplicate_requests(bool isVersion2) => SimulatedCluster.ForSeeds(12, 4, cluster =>
     {
         cluster.Create([1, 2, 3]);
         cluster.Create([2, 3, 4]);
-        CountingApplication[] applications = [new(cluster, "a", lateShare: 0.15), new(cluster, "b", lateShare: 0.02)];
+        CountingApplication[] applications =
+            [new(cluster, "a", lateShare: 0.15) { IsVersion2 = isVersion2 }, new(cluster, "b", lateShare: 0.02)];
         for (int round = 0; round < 60; round++)
         {
             Array.ForEach(applications, static a => a.KeepRunning());

@@ -58,7 +58,7 @@ public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperatio
     {
         StoredVolumeOperation stored = StoredOperations.ActiveOn(tx, request.Volume)
             ?? throw Refusal.Precondition($"{VolumeBackups.Subject(request.Volume)} has no operation in progress");
-        if (stored.IsCommitted || stored.Operation.ReplacedVolume.Length > 0)
+        if (stored.IsCommitted || stored.IsActivating || stored.Operation.ReplacedVolume.Length > 0)
         {
             throw Refusal.Precondition($"the {stored.Operation.Description} has taken effect, and cannot be canceled");
         }
@@ -85,6 +85,10 @@ public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperatio
     public override async Task<BackupSchedule> SetSchedule(SetBackupScheduleRequest request, ServerCallContext context)
     {
         BackupVolumeRequest backup = BackupSchedules.From(request, _time.GetUtcNow()).Backup;
+        if (backup.Volume == VolumeBackups.Streams && _store.Read(StreamsRequests.WhyTooEarly) is { } reason)
+        {
+            throw Refusal.Precondition(reason);
+        }
         await UseRepositoryAsync(StepAction.OpenRepository, backup.Repository, backup.Volume, nodeId: "", context.CancellationToken);
         StoredBackupSchedule stored = BackupSchedules.From(request, _time.GetUtcNow());
         return await WriteAsync(tx => BackupSchedules.Set(tx, stored));
@@ -120,7 +124,7 @@ public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperatio
     private async Task<VolumeStepResult> UseRepositoryAsync(
         StepAction action, BackupRepository repository, string volume, string nodeId, CancellationToken ct)
     {
-        nodeId = nodeId.Length > 0 || volume == VolumeBackups.Cluster ? nodeId : _store.Read(view => NodeFor(view, action, volume));
+        nodeId = nodeId.Length > 0 || VolumeBackups.IsOnLeader(volume) ? nodeId : _store.Read(view => NodeFor(view, action, volume));
         VolumeStep step = _store.Read(view => VolumeSessionSteps.InRepository(view, repository, volume));
         step.Action = action;
         step.MustExist = _store.Read(view => BackupSchedules.HasSnapshotsIn(view, volume, repository));

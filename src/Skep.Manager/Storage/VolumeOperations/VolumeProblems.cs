@@ -123,12 +123,12 @@ internal static class VolumeProblems
             : schedule.Error.Length > 0 ? $"failed: {schedule.Error.TrimEnd('.')}"
             : schedule.OverdueAt.ToDateTimeOffset() <= now ? "is overdue; see swarmctl volume operations"
             : null;
-        string command = schedule.Volume == VolumeBackups.Cluster ? "cluster backup --now" : $"volume backup {schedule.Volume}";
         if (problem is null)
         {
             return schedule.Gap.Length > 0 ? $"the backup of {VolumeBackups.Subject(schedule.Volume)} {schedule.Gap}" : null;
         }
         return $"the backup of {VolumeBackups.Subject(schedule.Volume)} {problem}. "
-            + $"Last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}. To run it: swarmctl {command}";
+            + $"Last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}. "
+            + $"To run it: {VolumeBackups.CommandFor(schedule.Volume)}";
     }
 }

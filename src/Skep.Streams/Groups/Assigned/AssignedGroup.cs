@@ -36,7 +36,8 @@ internal sealed partial class AssignedGroup(string id, int epoch) : IGroup
         .CountBy(static name => name).OrderByDescending(static votes => votes.Value).ThenBy(static votes => votes.Key, StringComparer.Ordinal)
         .FirstOrDefault().Key ?? Assignors.Uniform;
 
-    public bool IsStable => _members.Count > 0 && !_needsAssignment && _members.Values.All(HasReachedTarget);
+    public bool IsStable => _members.Count > 0 && !_needsAssignment
+        && _members.Values.All(member => HasReachedTarget(member) && !member.IsAway);
 
     public string StateName => this switch
     {
@@ -87,6 +88,24 @@ internal sealed partial class AssignedGroup(string id, int epoch) : IGroup
         _members.Values.Where(IsLate).ToList().ForEach(Remove);
     }
 
+    /// <summary>Removes a member at an administrator's request.</summary>
+    /// <param name="memberId">May be empty for a static member.</param>
+    public short Expel(string memberId, string? instance)
+    {
+        if ((instance is null ? _members.GetValueOrDefault(memberId) : WithInstance(instance)) is not { } member)
+        {
+            return KafkaError.UnknownMemberId;
+        }
+
+        if (memberId.Length > 0 && memberId != member.Id)
+        {
+            return KafkaError.FencedInstanceId;
+        }
+
+        Remove(member);
+        return 0;
+    }
+
     /// <summary>Computes the members' targets, if they may be outdated.</summary>
     public void Assign(StreamsMetadata metadata)
     {
@@ -115,7 +134,7 @@ internal sealed partial class AssignedGroup(string id, int epoch) : IGroup
     }
 
     public bool HasReachedTarget(AssignedMember member) => member.Revoking.Count == 0 && member.Assigned.SetEquals(member.Target)
-        && (member.State.Epoch == Epoch || member.State.Epoch == AssignedMember.AwayEpoch);
+        && (member.State.Epoch == Epoch || member.IsAway);
 
     public short CheckCommit(string memberId, string? instance, int generation, TimeSpan now) =>
         generation < 0 && _members.Count == 0 ? (short)0 : CheckEpoch(memberId, generation);

@@ -23,7 +23,7 @@ internal static class AssignedGroupView
     /// <summary>For DescribeGroups. Kafka denies there that such a group exists, which hides it from most monitoring tools.</summary>
     public static DescribedGroup DescribeAsClassic(AssignedGroup group, StreamsMetadata metadata)
     {
-        string[] awaited = [.. group.Members.Where(static m => m.Revoking.Count > 0).Select(static m => m.Id).Take(MaxNamed)];
+        string[] awaited = [.. group.Members.Where(static m => m.Revoking.Count > 0 || m.IsAway).Select(static m => m.Id).Take(MaxNamed)];
         string state = group.IsStable || group.MemberCount == 0 ? group.StateName : "PreparingRebalance";
         return new()
         {
@@ -39,7 +39,8 @@ internal static class AssignedGroupView
                 ClientId = member.State.ClientId,
                 ClientHost = member.State.ClientHost,
                 Metadata = EncodeClassic([.. member.State.Topics.Select(static name => (name, (int[]?)null))]),
-                Assignment = EncodeClassic([.. ByTopic(member.Assigned, metadata).Select(static t => (t.Topic.Name, (int[]?)t.Indexes))]),
+                Assignment = EncodeClassic([.. ByTopic(member.IsAway ? [] : member.Assigned, metadata)
+                    .Select(static t => (t.Topic.Name, (int[]?)t.Indexes))]),
             })],
         };
     }

@@ -15,6 +15,8 @@ internal sealed class AssignedMember(AssignedMemberState state, TimeSpan now)
 
     public string Id => state.Id;
 
+    public bool IsAway => state.Epoch == AwayEpoch;
+
     /// <summary>The partitions that it may consume.</summary>
     public HashSet<PartitionId> Assigned { get; } = ToSet(state.Assigned);
 

@@ -36,7 +36,7 @@ internal static class HeartbeatCheck
     private static string? WhyNamesAreInvalid(ConsumerGroupHeartbeatRequest request)
     {
         string?[] names = [request.GroupId, request.MemberId, request.InstanceId, request.RackId];
-        if (Array.Exists(names, static name => name is { Length: 0 or > MaxNameLength }))
+        if (Array.Exists(names, static name => name?.Trim() is "" || name?.Length > MaxNameLength))
         {
             return $"the ids of the group, the member, its instance and its rack must have 1 to {MaxNameLength} characters";
         }

@@ -12,8 +12,8 @@ internal static partial class TopicPattern
     /// <summary>An expression that matches whole names; null if the pattern is invalid.</summary>
     public static Regex? Parse(string pattern)
     {
-        // .NET would read a POSIX class such as [[:alpha:]] as a set of letters and colons.
-        if (pattern.Length > MaxLength || pattern.Contains("[:", StringComparison.Ordinal))
+        // .NET would read a POSIX class such as [[:alpha:]] as a set of letters and colons, and [a-z-[w]] as a subtraction.
+        if (pattern.Length > MaxLength || pattern.Contains("[:", StringComparison.Ordinal) || Subtraction().IsMatch(pattern))
         {
             return null;
         }
@@ -31,6 +31,9 @@ internal static partial class TopicPattern
             return null;
         }
     }
+
+    [GeneratedRegex(@"\[[^\]]*-\[")]
+    private static partial Regex Subtraction();
 
     // What Java's Pattern.quote writes.
     [GeneratedRegex(@"\\Q(.*?)(?:\\E|\z)")]

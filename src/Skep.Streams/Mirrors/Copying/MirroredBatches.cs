@@ -49,16 +49,22 @@ internal static class MirroredBatches
             ReadOnlySpan<byte> bytes = batch.Count > 0 ? batch.Bytes : CommittedBatches.Empty(first, (int)(batch.LastOffset - first));
             Span<byte> copy = output.GetSpan(bytes.Length)[..bytes.Length];
             bytes.CopyTo(copy);
-            copy[FlagsAt] &= unchecked((byte)~TransactionalFlag);
-            copy[ProducerAt..SequenceAt].Fill(0xff);
-            BinaryPrimitives.WriteInt32BigEndian(copy[SequenceAt..], original.LeaderEpoch);
-
-            // This also sets the checksum. An empty batch without a timestamp would stand for lost records.
-            RecordBatch.SetMaxTimestamp(copy, batch.Count > 0 ? batch.MaxTimestamp : 0);
+            RemoveProducer(copy, original.LeaderEpoch);
             output.Advance(copy.Length);
             (end, epoch) = (batch.LastOffset + 1, original.LeaderEpoch);
         }
 
         return epoch is { } last ? (end, last) : null;
+    }
+
+    public static void RemoveProducer(Span<byte> copy, int sourceEpoch)
+    {
+        copy[FlagsAt] &= unchecked((byte)~TransactionalFlag);
+        copy[ProducerAt..SequenceAt].Fill(0xff);
+        BinaryPrimitives.WriteInt32BigEndian(copy[SequenceAt..], sourceEpoch);
+
+        // This also sets the checksum. An empty batch without a timestamp would stand for lost records.
+        RecordBatch.TryRead(copy, out RecordBatch batch);
+        RecordBatch.SetMaxTimestamp(copy, batch.Count > 0 ? batch.MaxTimestamp : 0);
     }
 }

@@ -23,6 +23,17 @@ public sealed class A_mirror_whose_source
     });
 
     [Fact]
+    public void Closes_connections_when_their_sessions_expire_reports_nothing() => Run(static m =>
+    {
+        m.Source.RequestsPerConnection = 5;
+
+        m.CopyTen();
+        m.Cluster.Scheduler.Run(30);
+
+        Assert.DoesNotContain(m.Cluster.Log.Lines, static line => line.Contains("unreachable", StringComparison.Ordinal));
+    });
+
+    [Fact]
     public void Has_no_group_coordinator_says_so_and_is_not_promoted_until_it_has() => Run(static m =>
     {
         m.CopyTen();

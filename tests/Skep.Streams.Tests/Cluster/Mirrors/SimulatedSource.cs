@@ -21,6 +21,9 @@ internal sealed class SimulatedSource(Scheduler scheduler)
 
     public bool IsDown { get; set; }
 
+    /// <summary>How many requests a connection takes before the broker closes it, as when a SASL session expires.</summary>
+    public int RequestsPerConnection { get; set; } = int.MaxValue;
+
     public short CoordinatorError { get; set; }
 
     /// <summary>Whether fetch responses are held back.</summary>
@@ -125,9 +128,16 @@ internal sealed class SimulatedSource(Scheduler scheduler)
 
     private sealed class Connection(SimulatedSource source, int broker, TimeProvider time, Scheduler scheduler) : ISourceConnection
     {
+        private int _requests;
+
         public async Task<TResponse> SendAsync<TResponse>(IKafkaStructure request, short version, CancellationToken ct)
             where TResponse : IKafkaMessage<TResponse>
         {
+            if (++_requests > source.RequestsPerConnection)
+            {
+                throw new IOException("the broker has closed the connection");
+            }
+
             do
             {
                 await Task.Delay(scheduler.Between(1, request is FetchRequest ? 100 : 5), time, ct);

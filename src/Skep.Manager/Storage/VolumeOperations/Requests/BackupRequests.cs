@@ -27,7 +27,11 @@ internal static class BackupRequests
         Check(request);
         VolumeOperation operation = VolumeChecks.NewOperation(view, [request.Volume], now);
         (operation.Kind, operation.Description) = (Kind.Backup, $"backup of {VolumeBackups.Subject(request.Volume)}");
-        if (request.Volume != VolumeBackups.Cluster)
+        if (request.Volume == VolumeBackups.Streams)
+        {
+            StreamsRequests.CheckBackup(view, request);
+        }
+        if (!VolumeBackups.IsOnLeader(request.Volume))
         {
             operation.NodeId = VolumeChecks.NodeOf(view, request.Volume).Id;
             CheckTasks(new(view, operation), request.Command, request.Service);
@@ -38,8 +42,12 @@ internal static class BackupRequests
     public static StoredVolumeOperation Restore(IStoreView view, RestoreVolumeRequest request, DateTimeOffset now)
     {
         request = new(request) { Source = request.Source.Length > 0 ? request.Source : request.Volume };
-        VolumeChecks.CheckName(request.Volume);
-        VolumeChecks.CheckName(request.Source);
+        bool isOfTopics = (request.Volume, request.Source) is (VolumeBackups.Streams, VolumeBackups.Streams);
+        if (!isOfTopics)
+        {
+            VolumeChecks.CheckName(request.Volume);
+            VolumeChecks.CheckName(request.Source);
+        }
         request.Repository ??= request.File ? null : ScheduledBackup(view, request.Source).Repository;
         Check(request.Repository, request.File, request.Command, request.Service);
         if (request.Snapshot.Length > 64 || !request.Snapshot.All(char.IsAsciiHexDigitLower))
@@ -48,7 +56,14 @@ internal static class BackupRequests
         }
         VolumeOperation operation = VolumeChecks.NewOperation(view, [request.Volume], now, request.Replace);
         operation.Kind = Kind.Restore;
-        operation.Description = request.IsImport ? $"import into volume {request.Volume}" : $"restore of volume {request.Volume}";
+        string subject = isOfTopics ? VolumeBackups.Subject(request.Volume) : $"volume {request.Volume}";
+        operation.Description = request.IsImport ? $"import into {subject}" : $"restore of {subject}";
+        if (isOfTopics)
+        {
+            StreamsRequests.CheckRelease(view);
+            StreamsRequests.Check(request.Streams, request.Command);
+            return new() { Operation = operation, Restore = request };
+        }
         operation.NodeId = VolumeChecks.FindNode(view, request.Volume) ?? "";
         CheckTasks(new(view, operation), request.Command, request.Service);
         operation.TargetNodeId = TargetOf(view, request, operation.NodeId);
@@ -66,7 +81,11 @@ internal static class BackupRequests
     {
         Check(request.Repository, request.File, request.Command, request.Service);
         _ = VolumeChecks.DowntimeOf(request.MaxDowntime);
-        if (request.Volume != VolumeBackups.Cluster)
+        if (request.Volume == VolumeBackups.Streams)
+        {
+            StreamsRequests.Check(request.Streams, request.Command);
+        }
+        else if (request.Volume != VolumeBackups.Cluster)
         {
             VolumeChecks.CheckName(request.Volume);
         }

@@ -45,7 +45,8 @@ internal sealed class OperationAttempt(ClusterStore store, OpenVolumeSession ope
     {
         StoredVolumeCopy? copy = store.Read(view => StoredVolumes.Find(view, volume))?.CopyOn(nodeId);
         VolumeIdentity? expected = copy is { IsPending: false } ? copy.Identity : null;
-        _sessions.Add(await open(nodeId, new() { Volume = volume, OperationId = Operation.Id, Identity = expected }, ct));
+        StreamsSelection? topics = Stored.Backup?.Streams ?? Stored.Restore?.Streams;
+        _sessions.Add(await open(nodeId, new() { Volume = volume, OperationId = Operation.Id, Identity = expected, Streams = topics }, ct));
         return _sessions[^1];
     }
 
@@ -76,6 +77,10 @@ internal sealed class OperationAttempt(ClusterStore store, OpenVolumeSession ope
 
     public Task SetStageAsync(Stage stage, CancellationToken ct) =>
         AdvanceAsync((tx, current) => StoredOperations.SetStage(tx, current, stage), ct);
+
+    public Task WarnAsync(IList<string> warnings, CancellationToken ct) => warnings.Count == 0
+        ? Task.CompletedTask
+        : WriteAsync((_, current) => current.Operation.Warnings.Add([.. warnings.Except(current.Operation.Warnings)]), ct);
 
     public TimeProvider Time => time;
 

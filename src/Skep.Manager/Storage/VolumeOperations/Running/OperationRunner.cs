@@ -119,6 +119,22 @@ internal sealed class OperationRunner(OperationAttempt attempt, TimeProvider tim
             ? [$"still {reason} after {GoDuration.Format(StartTimeout)}; see swarmctl service why"]
             : [];
 
+    private async Task<List<string>> DiscardTopicsAsync(CancellationToken ct)
+    {
+        List<string> warnings = attempt.Stored.IsActivating ? ["the restore may have taken effect; see swarmctl streams ls"] : [];
+        attempt.Step = "deleting the incomplete topics";
+        try
+        {
+            IVolumeSession session = await attempt.OpenAsync(nodeId: "", VolumeBackups.Streams, ct);
+            await session.RunAsync(VolumeStep.Types.Action.Discard, ct);
+        }
+        catch (IOException e)
+        {
+            warnings.Add($"incomplete topics may take up disk space ({ReasonOf(e)}); the next restore deletes them");
+        }
+        return warnings;
+    }
+
     private async Task<List<string>> DiscardAsync(Dictionary<string, bool> remains, CancellationToken ct)
     {
         VolumeOperation operation = attempt.Operation;
@@ -127,6 +143,10 @@ internal sealed class OperationRunner(OperationAttempt attempt, TimeProvider tim
         if (attempt.Stored.Restore is { Command.Length: > 0 })
         {
             warnings.Add("if the command had started, it may have changed the data, or may still be running");
+        }
+        if (attempt.Stored.Restore?.Volume == VolumeBackups.Streams)
+        {
+            return await DiscardTopicsAsync(ct);
         }
         if (operation.TargetNodeId.Length == 0)
         {

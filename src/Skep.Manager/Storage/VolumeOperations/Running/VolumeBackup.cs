@@ -7,7 +7,7 @@ using StepAction = Skep.V1.VolumeStep.Types.Action;
 
 namespace Skep.Manager.VolumeOperations;
 
-/// <summary>Backs up a volume or the cluster's state. Tasks stop only once the destination has responded.</summary>
+/// <summary>Backs up a volume, topics or the cluster's state. Tasks stop only once the destination has responded.</summary>
 internal sealed class VolumeBackup(OperationAttempt attempt, BackupVolumeRequest request)
 {
     public async Task RunAsync(CancellationToken ct)
@@ -53,10 +53,12 @@ internal sealed class VolumeBackup(OperationAttempt attempt, BackupVolumeRequest
     private async Task<VolumeStepResult> CaptureAsync(IVolumeSession session, VolumeStep step, DataSink? output, CancellationToken ct)
     {
         step.Command = request.Command;
-        if (request.Command.Length > 0 || request.Volume == VolumeBackups.Cluster)
+        if (request.Command.Length > 0 || VolumeBackups.IsOnLeader(request.Volume))
         {
             attempt.Step = "backing up";
-            return await session.RunAsync(step.InTask(attempt, request.Service), input: null, output, ct);
+            VolumeStepResult made = await session.RunAsync(step.InTask(attempt, request.Service), input: null, output, ct);
+            await attempt.WarnAsync(made.Warnings, ct);
+            return made;
         }
         VolumeStepResult result = null!;
         await attempt.PrepareTasksAsync(ct);

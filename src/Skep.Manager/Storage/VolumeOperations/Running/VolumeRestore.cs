@@ -1,3 +1,4 @@
+using Skep.Api;
 using Skep.V1;
 using StepAction = Skep.V1.VolumeStep.Types.Action;
 
@@ -9,6 +10,11 @@ internal sealed class VolumeRestore(OperationAttempt attempt, RestoreVolumeReque
     public async Task RunAsync(CancellationToken ct)
     {
         IVolumeSession session = await attempt.OpenAsync(attempt.Operation.TargetNodeId, request.Volume, ct);
+        if (request.Volume == VolumeBackups.Streams)
+        {
+            await RestoreTopicsAsync(session, ct);
+            return;
+        }
         if (attempt.Operation.MakesCopy())
         {
             await session.ClaimAsync(attempt, request.Volume, ct);
@@ -26,6 +32,15 @@ internal sealed class VolumeRestore(OperationAttempt attempt, RestoreVolumeReque
             await attempt.PrepareTasksAsync(ct);
             await attempt.WhileStoppedAsync(maxDowntime: null, token => ActivateAsync(session, token), ct);
         }
+        await attempt.CommitAsync(snapshot, ct);
+    }
+
+    private async Task RestoreTopicsAsync(IVolumeSession session, CancellationToken ct)
+    {
+        string snapshot = await FetchAsync(session, ct);
+        attempt.Step = "activating the topics";
+        await attempt.AdvanceAsync(static (_, stored) => stored.IsActivating = true, ct);
+        await attempt.WarnAsync((await session.RunAsync(StepAction.Activate, ct)).Warnings, ct);
         await attempt.CommitAsync(snapshot, ct);
     }
 

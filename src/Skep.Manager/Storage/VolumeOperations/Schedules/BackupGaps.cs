@@ -27,7 +27,7 @@ internal sealed class BackupGaps(IStoreView view, List<BackupSchedule> schedules
     /// <summary>The rest of a sentence that begins with the backup; null if it has no gap.</summary>
     public string? Of(string volume)
     {
-        if (volume == VolumeBackups.Cluster)
+        if (VolumeBackups.IsOnLeader(volume))
         {
             return null;
         }

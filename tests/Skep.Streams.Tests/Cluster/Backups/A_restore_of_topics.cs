@@ -1,0 +1,129 @@
+using Skep.Kafka;
+using Skep.Streams.Metadata;
+using Skep.Streams.Replication;
+using Skep.Streams.Tests.Brokers;
+
+namespace Skep.Streams.Tests.Cluster.Backups;
+
+[Slow]
+public sealed class A_restore_of_topics
+{
+    private const string Topic = "topic1";
+
+    [Fact]
+    public void Brings_back_offsets_settings_and_groups_in_a_smaller_cluster_with_other_defaults()
+    {
+        (byte[] backup, List<string> records) = ([], []);
+        WithRecords(cluster =>
+        {
+            cluster.Restore(cluster.BackUp(), new() { Prefix = "not-" });
+            var before = new DeleteRecordsRequest { TimeoutMs = 3_000, Topics = [new() { Name = Topic, Partitions = [new() { Offset = 2 }] }] };
+            Assert.Equal(0, cluster.ClientOf(1).Ask<DeleteRecordsResponse>(1, before)!.Topics[0].Partitions[0].ErrorCode);
+            (backup, records) = (cluster.BackUp(), cluster.RecordsOf(Topic, start: 2));
+        });
+
+        SimulatedCluster.Run(seed: 0, brokers: 1, cluster =>
+        {
+            cluster.Managers.Propose(new() { Defaults = new() { Set = { ["log.retention.bytes"] = "1" } } });
+            cluster.Scheduler.Run(1);
+
+            Assert.Contains("got fewer replicas", Assert.Single(cluster.Restore(backup, new() { Topics = { Topic } })), StringComparison.Ordinal);
+
+            Assert.Equal([Topic], cluster.Managers.Metadata.Names.Keys);
+            Assert.Equal(records, cluster.RecordsOf(Topic, start: 2));
+            Assert.Equal(KafkaError.OffsetOutOfRange, cluster.ClientOf(1).Fetch(Topic, 1).Result().ErrorCode);
+            Assert.Equal(3, cluster.ClientOf(1).OffsetOf("billing", Topic));
+            TopicSettings settings = cluster.Managers.Metadata.Find(Topic)!.Settings;
+            Assert.Equal((TimeSpan.FromHours(1), null, 1), (settings.Retention, settings.RetentionBytes, settings.MinInSync(1)));
+        });
+    }
+
+    [Fact]
+    public void Keeps_the_replaced_records_and_gives_new_ones_offsets_that_were_never_used() => WithRecords(cluster =>
+    {
+        byte[] backup = cluster.BackUp();
+        long lost = cluster.ClientOf(1).Produce(Topic, Batches.Of("lost", "tail")).Result().BaseOffset;
+        List<string> replaced = cluster.RecordsOf(Topic);
+        Assert.Contains("add --replace", Assert.Throws<IOException>(() => cluster.Restore(backup)).Message, StringComparison.Ordinal);
+
+        string warning = Assert.Single(cluster.Restore(backup, new() { Replace = true }));
+
+        Assert.Equal(replaced[..^1], cluster.RecordsOf(Topic));
+        string kept = Assert.Single(cluster.Managers.Metadata.Names.Keys, static name => name != Topic);
+        Assert.Contains(kept, warning, StringComparison.Ordinal);
+        Assert.Equal(replaced, cluster.RecordsOf(kept));
+        AssertNextRecordReachesConsumerAt(cluster, lost + 2);
+    });
+
+    [Fact]
+    public void Is_like_an_unclean_election_in_that_lost_offsets_are_not_used_again() => WithRecords(cluster =>
+    {
+        ModelPartition partition = cluster.Partitions[0];
+        cluster[3].Kill();
+        long lost = cluster.ClientOf(1).Produce(Topic, Batches.Of("lost", "tail")).Result().BaseOffset;
+        cluster[2].Kill();
+        cluster[1].Kill();
+        cluster.Managers.Propose(new() { Settings = new() { Topic = Wire.Bytes(partition.Id.Topic), Set = { ["min.insync.replicas"] = "1" } } });
+        cluster[3].Start();
+        cluster.Scheduler.Run(8);
+
+        StreamsMetadata now = cluster.Managers.Metadata;
+        cluster.Managers.Propose(cluster.Managers.Leader.Service.Reports.ElectLongest(now, now.Find(Topic)!, 0)!);
+        cluster.Scheduler.Run(1);
+
+        AssertNextRecordReachesConsumerAt(cluster, lost + 2);
+    });
+
+    [Theory]
+    [InlineData("ends too early")]
+    [InlineData("expected an intact batch")]
+    public void Changes_nothing_if_the_backup(string fault) => WithRecords(cluster =>
+    {
+        byte[] backup = cluster.BackUp();
+        byte[] broken = fault == "ends too early" ? backup[..^1] : [.. backup];
+        broken[broken.AsSpan().IndexOf("record 4"u8)] ^= (byte)(fault == "ends too early" ? 0 : 1);
+
+        Assert.Contains(fault, Assert.Throws<IOException>(() => cluster.Restore(broken, new() { Replace = true })).Message);
+
+        MetadataTopic listed = Assert.Single(cluster.ClientOf(1).Ask<MetadataResponse>(12, new MetadataRequest())!.Topics);
+        Assert.Equal((Topic, cluster.Partitions[0].Id.Topic), (listed.Name, listed.TopicId));
+        cluster.Restore(backup, new() { Prefix = "copy-" });
+        Assert.Equal(["copy-topic1", Topic], cluster.Managers.Metadata.Names.Keys);
+    });
+
+    [Fact]
+    public void Warns_of_records_that_have_expired_and_its_advice_keeps_them() => WithRecords(cluster =>
+    {
+        cluster.Create([1, 2, 3], ("retention.ms", "5000"));
+        cluster.ClientOf(1).Produce("topic2", Batches.Of("old"));
+        byte[] backup = cluster.BackUp("topic2");
+        cluster.Scheduler.Run(6);
+
+        Assert.EndsWith("--replace --config retention.ms=-1", Assert.Single(cluster.Restore(backup, new() { Prefix = "copy-" })));
+
+        cluster.Restore(backup, new() { Prefix = "copy-", Replace = true, Settings = { ["retention.ms"] = "-1" } });
+        cluster.Scheduler.Run(60);
+        Assert.Equal(["0: old"], cluster.RecordsOf("copy-topic2"));
+    });
+
+    // The consumer has stored its offset elsewhere, and must neither be reset nor skip anything.
+    private static void AssertNextRecordReachesConsumerAt(SimulatedCluster cluster, long stored)
+    {
+        SimulatedClient client = cluster.ClientOf(Topic);
+        Assert.Equal(0, client.Fetch(Topic, stored).Result().ErrorCode);
+
+        long next = client.Produce(Topic, Batches.Of("new")).Result().BaseOffset;
+
+        Assert.InRange(next, PartitionState.OffsetsOfLostTail, 2 * PartitionState.OffsetsOfLostTail);
+        Assert.Equal([$"{next}: new"], cluster.RecordsOf(Topic, stored));
+    }
+
+    private static void WithRecords(Action<SimulatedCluster> test) => SimulatedCluster.ForSeeds(2, brokers: 3, cluster =>
+    {
+        cluster.Create([1, 2, 3], ("retention.ms", "3600000"), ("min.insync.replicas", "2"));
+        SimulatedClient client = cluster.ClientOf(1);
+        Assert.All(Enumerable.Range(0, 5), i => Assert.Equal(i, client.Produce(Topic, Batches.Of($"record {i}")).Result().BaseOffset));
+        Assert.Equal(0, client.Commit("billing", Topic, 3));
+        test(cluster);
+    });
+}

@@ -1,0 +1,83 @@
+using Skep.Kafka;
+using Skep.Streams.Tests.Brokers;
+
+namespace Skep.Streams.Tests.Cluster;
+
+[Slow]
+public sealed class Responses_as_Kafka_gives_them
+{
+    private const string Topic = "topic1";
+
+    [Fact]
+    public void A_consumer_of_a_compacted_topic_gets_no_empty_batch_and_reaches_the_end() => SimulatedCluster.ForSeeds(5, 1, cluster =>
+    {
+        var keyed = new KeyedPartition(cluster, [1]);
+        keyed.Work(60);
+        keyed.CheckAllReplicas();
+        SimulatedClient client = cluster.ClientOf(1);
+
+        for (long position = 0; position < keyed.LogAt(1).End.Offset;)
+        {
+            ReadOnlySpan<byte> left = client.Fetch(Topic, position).Result().Records!.Value.Span;
+            Assert.False(left.IsEmpty);
+            for (; RecordBatch.TryRead(left, out RecordBatch batch); left = left[batch.Bytes.Length..])
+            {
+                Assert.NotEqual(0, batch.Count);
+                position = batch.LastOffset + 1;
+            }
+        }
+    });
+
+    [Theory]
+    [InlineData("300", 1 << 20)]
+    [InlineData("1048576", 500)]
+    public void A_fetch_with_a_backlog_does_not_wait_for_its_minimum(string segmentBytes, int maxBytes) => OnOneBroker(cluster =>
+    {
+        cluster.Create([1], ("segment.bytes", segmentBytes)).Write(30);
+        TimeSpan start = cluster.Scheduler.Now;
+
+        FetchedPartition fetched = cluster.ClientOf(1).Fetch(Topic, 0, minBytes: maxBytes, maxBytes).Result();
+
+        Assert.False(fetched.Records!.Value.IsEmpty);
+        Assert.InRange((cluster.Scheduler.Now - start).TotalSeconds, 0, 1);
+    });
+
+    [Fact]
+    public void A_batch_for_a_compacted_topic_is_refused_with_the_records_that_lack_a_key() => OnOneBroker(cluster =>
+    {
+        cluster.Create([1], ("cleanup.policy", "compact"));
+        var builder = new RecordBatchBuilder();
+        Array.ForEach([true, false, true, false], hasKey => builder.Add(Batches.NowMs, hasKey ? new byte[1] : (ReadOnlyMemory<byte>?)null, new byte[1]));
+
+        ProducedPartition refused = cluster.ClientOf(1).Produce(Topic, builder.Build()).Result();
+
+        Assert.Equal(KafkaError.InvalidRecord, refused.ErrorCode);
+        Assert.Equal([1, 3], refused.RecordErrors.Select(static error => error.BatchIndex));
+    });
+
+    [Fact]
+    public void All_brokers_name_the_same_coordinator_for_a_key() => SimulatedCluster.Run(seed: 0, brokers: 3, cluster =>
+    {
+        cluster.Scheduler.Run(1);
+        var request = new FindCoordinatorRequest { KeyType = 1, CoordinatorKeys = [.. Enumerable.Range(0, 30).Select(static i => $"id-{i}")] };
+
+        int[][] named = [.. Enumerable.Range(1, 3).Select(
+            broker => Array.ConvertAll(cluster.ClientOf(broker).Ask<FindCoordinatorResponse>(4, request)!.Coordinators, static c => c.NodeId))];
+
+        Assert.All(named, nodes => Assert.Equal(named[0], nodes));
+        Assert.Equal([1, 2, 3], named[0].Distinct().Order());
+    });
+
+    [Theory]
+    [InlineData(3_600_000, 0)]
+    [InlineData(3_600_001, KafkaError.InvalidTransactionTimeout)]
+    public void The_longest_timeout_of_transactions_is_a_cluster_default(int timeoutMs, short error) => OnOneBroker(cluster =>
+    {
+        cluster.Managers.Propose(new() { Defaults = new() { Set = { ["transaction.max.timeout.ms"] = "3600000" } } });
+        cluster.Scheduler.Run(1);
+
+        Assert.Equal(error, new SimulatedProducer(cluster, "flink") { TimeoutMs = timeoutMs }.Do(static p => p.InitAsync()));
+    });
+
+    private static void OnOneBroker(Action<SimulatedCluster> test) => SimulatedCluster.Run(seed: 0, brokers: 1, test);
+}

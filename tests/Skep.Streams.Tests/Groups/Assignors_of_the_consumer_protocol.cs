@@ -1,0 +1,67 @@
+using Skep.Streams.Groups.Assigned;
+using Skep.Streams.Storage;
+
+namespace Skep.Streams.Tests.Groups;
+
+public sealed class Assignors_of_the_consumer_protocol
+{
+    [Theory]
+    [InlineData(Assignors.Uniform)]
+    [InlineData(Assignors.Range)]
+    public void Give_each_partition_to_one_subscriber_and_then_change_nothing(string assignor)
+    {
+        foreach (int seed in Enumerable.Range(0, 300))
+        {
+            (Assignee[] members, Dictionary<Guid, int> partitions) = AnyGroup(new Random(seed));
+
+            HashSet<PartitionId>[] assigned = Assignors.Assign(assignor, members, partitions);
+
+            Assert.Equal(partitions.Values.Sum(), assigned.Sum(static own => own.Count));
+            Assert.Equal(partitions.Values.Sum(), assigned.SelectMany(static own => own).Distinct().Count());
+            Assert.All(members.Zip(assigned), static m => Assert.All(m.Second, p => Assert.Contains(p.Topic, m.First.Topics)));
+            Assignee[] settled = [.. members.Zip(assigned, static (member, own) => member with { Previous = own })];
+            Assert.Equal(assigned, Assignors.Assign(assignor, settled, partitions));
+        }
+    }
+
+    [Fact]
+    public void Leave_no_member_a_partition_that_one_with_two_fewer_could_take()
+    {
+        foreach (int seed in Enumerable.Range(0, 300))
+        {
+            (Assignee[] members, Dictionary<Guid, int> partitions) = AnyGroup(new Random(seed));
+
+            HashSet<PartitionId>[] assigned = Assignors.Assign(Assignors.Uniform, members, partitions);
+
+            Assert.Empty(
+                from own in assigned
+                from other in members.Zip(assigned)
+                where own.Count > other.Second.Count + 1 && own.Any(partition => other.First.Topics.Contains(partition.Topic))
+                select seed);
+        }
+    }
+
+    [Theory]
+    [InlineData("shop-.*", "shop-eu", true)]
+    [InlineData("shop", "shop-eu", false)]
+    [InlineData("a|b", "ab", false)]
+    [InlineData(@"\Qa.b\E", "a-b", false)]
+    [InlineData("(?P<name>a+)", "aa", true)]
+    [InlineData("[a-z]+-[0-9]", "eu-1", true)]
+    [InlineData("[a-z-[w]]", "a", null)]
+    [InlineData("a)|(.*", "b", null)]
+    [InlineData(@"(a)\1", "aa", null)]
+    public void Match_whole_names_as_RE2_does(string pattern, string topic, bool? matches) =>
+        Assert.Equal(matches, TopicPattern.Parse(pattern)?.IsMatch(topic));
+
+    private static (Assignee[] Members, Dictionary<Guid, int> Partitions) AnyGroup(Random random)
+    {
+        Guid[] topics = [.. Enumerable.Range(1, random.Next(1, 6)).Select(static i => new Guid(i, 0, 0, new byte[8]))];
+        HashSet<Guid>[] subscriptions = [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => random.GetItems(topics, 3).ToHashSet())];
+        Assignee AnyMember() => new(
+            subscriptions[random.Next(subscriptions.Length)],
+            random.GetItems(topics, random.Next(10)).Select(topic => new PartitionId(topic, random.Next(12))).ToHashSet());
+        Assignee[] members = [.. Enumerable.Range(0, random.Next(1, 9)).Select(_ => AnyMember())];
+        return (members, members.SelectMany(static member => member.Topics).Distinct().ToDictionary(static t => t, _ => random.Next(1, 12)));
+    }
+}

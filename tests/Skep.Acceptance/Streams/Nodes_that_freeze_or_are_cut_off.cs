@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using Confluent.Kafka;
 using Skep.Acceptance.Managers.Storms;
 
@@ -62,6 +63,33 @@ public sealed class Nodes_that_freeze_or_are_cut_off
         await network.HealAsync();
         await whole.IsHealthyAsync();
         HasProbes((await Brokers.CtlInAsync(network, "consume", Topic)).Ok, "before", "cut off");
+    }
+
+    [Fact]
+    public async Task Hold_running_clients_for_at_most_ten_seconds_although_those_still_reach_them()
+    {
+        const int OfClients = 3;
+        CancellationToken ct = TestContext.Current.CancellationToken;
+        await using StormNetwork network = await StormNetwork.CreateAsync(4);
+        await using var c = new SkepCluster(network.AddressOf(0));
+        await Brokers.StartInAsync(c, network, static _ => []);
+        await Brokers.CreateInAsync(c, network, Topic, "--partitions", $"{Partitions}");
+        await new FaultReport(c, Topic) { Wrapper = network.WrapperOf(0) }.IsHealthyAsync();
+        string script = Path.Combine(AppContext.BaseDirectory, "Streams", "clients", "pauses.py");
+        string[] command = [.. network.WrapperOf(OfClients), "/usr/bin/python3", script, Brokers.AllOf(c), Topic, $"{Partitions}"];
+        using Process clients =
+            Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        Assert.Equal("begun", await clients.StandardOutput.ReadLineAsync(ct));
+
+        Daemon leader = await c.LeaderAsync();
+        int cut = c.Daemons.ToList().IndexOf(leader), other = (cut + 1) % 3;
+        long began = Stopwatch.GetTimestamp();
+        await Task.WhenAll(((int[])[other, (cut + 2) % 3]).SelectMany(i => (Task[])[network.CutAsync(cut, i), network.CutAsync(i, cut)]));
+        await new FaultReport(c, Topic) { Asked = c.Daemons[other], Wrapper = network.WrapperOf(other) }.NamesUnreachableAsync(leader);
+        await Wait.Until("a longer pause would show", () => Stopwatch.GetElapsedTime(began) > 1.5 * MaxOutage);
+
+        clients.StandardInput.Close();
+        Assert.InRange(double.Parse(await clients.StandardOutput.ReadToEndAsync(ct), CultureInfo.InvariantCulture), 0, MaxOutage.TotalSeconds);
     }
 
     // Each partition gets a producer of its own that starts when the fault does. A frozen broker closes no connection, so

@@ -10,7 +10,7 @@ public static class KafkaErrors
     {
         if (error != 0)
         {
-            throw new KafkaException($"{subject}: {(string.IsNullOrEmpty(message) ? Text(error) : message)}");
+            throw new KafkaException($"{subject}: {(string.IsNullOrEmpty(message) ? Text(error) : message)}") { Code = error };
         }
     }
 

@@ -12,6 +12,7 @@ internal static class StreamsCommand
 {
     private static readonly Modes Selection = new(
         ("rates", "records per second, latency and server CPU; includes the build in SKEP_EARLIER_BIN, if set"),
+        ("kafka", "producing, transactions and consuming beside the Kafka at --kafka"),
         ("pace", "end-to-end latency at 1,000 records per second"),
         ("read", "consumer throughput from the start of a topic"),
         ("gap", "the longest produce stall when a partition leader is killed; 20 rounds by default"),
@@ -24,10 +25,13 @@ internal static class StreamsCommand
     private static readonly Option<int> Rounds = Inputs.Flag("--rounds", "Rounds of each row", 3);
     private static readonly Option<int> Seconds = Inputs.Flag("--seconds", "Seconds of each round", 3);
     private static readonly Option<int> Keys = Inputs.Flag("--keys", "Keys to compact", 10_000_000);
+    private static readonly Option<int> WarmUp = Inputs.Flag("--warm-up", "Seconds of load on Skep and on Kafka before their rows", 180);
+    private static readonly Option<string?> Kafka = new("--kafka") { Description = "A running Kafka of three brokers, as host:port" };
 
     public static Benchmark Create()
     {
-        var command = new Benchmark("streams", "Streams, compared with NATS") { Selection, Rounds, Seconds, Keys };
+        var command =
+            new Benchmark("streams", "Streams, compared with NATS and Kafka") { Selection, Rounds, Seconds, Keys, Kafka, WarmUp };
         command.SetAction((parsed, _) => RunAsync(parsed));
         return command;
     }
@@ -42,6 +46,7 @@ internal static class StreamsCommand
         await Selection.RunAsync(
             parsed,
             ("rates", () => Tables.RatesAsync(load, rounds, seconds)),
+            ("kafka", () => KafkaTable.PrintAsync(load, parsed.GetValue(Kafka), rounds, seconds, parsed.GetValue(WarmUp))),
             ("pace", () => Tables.PaceAsync(load, rounds, seconds)),
             ("read", () => Tables.ReadAsync(load, rounds)),
             ("gap", () => OutageTable.KillAsync(load, givenRounds ?? 20)),

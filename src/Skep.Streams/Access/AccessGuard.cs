@@ -17,6 +17,11 @@ internal sealed partial class AccessGuard(Func<AccessState> state, TimeProvider 
     /// <summary>Whether a client is authorized for an operation.</summary>
     public bool May(Caller caller, StreamsOperation operation, StreamsResource resource, string name)
     {
+        if (CallerPermissions.IsStaged(resource, name))
+        {
+            return false;
+        }
+
         AccessState now = state();
         if (!now.IsClosed || name.Length == 0)
         {

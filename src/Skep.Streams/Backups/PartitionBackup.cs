@@ -19,7 +19,7 @@ internal sealed class PartitionBackup(PartitionLeaders leaders, PartitionId id, 
     // By producer, its markers from the stable offset on, and whether the backup has their transactions.
     private Dictionary<long, Queue<(long Offset, bool IsIncluded)>>? _markers;
     private long _stable = before.Stable;
-    private long _purgedBefore = -1;
+    private long? _cleanAtFirstRead;
 
     public long Position { get; private set; } = before.Start;
 
@@ -27,6 +27,9 @@ internal sealed class PartitionBackup(PartitionLeaders leaders, PartitionId id, 
 
     /// <summary>Whether it has records from after the moment, because compaction had put them in the place of earlier ones.</summary>
     public bool HasPassedMoment => _stable > before.Stable;
+
+    /// <summary>Where it has continued because records were deleted before it could read them; 0 if none were.</summary>
+    public long DeletedBefore { get; private set; }
 
     /// <summary>Writes the next batches.</summary>
     public async Task CopyAsync(IBufferWriter<byte> output, CancellationToken ct)
@@ -41,8 +44,7 @@ internal sealed class PartitionBackup(PartitionLeaders leaders, PartitionId id, 
         FollowCompaction(read);
         if (read.Error != 0)
         {
-            // Retention has deleted them meanwhile.
-            Position = read.Start;
+            DeletedBefore = Position = read.Start;
         }
         else if (isStable || Position >= _stable)
         {
@@ -75,14 +77,15 @@ internal sealed class PartitionBackup(PartitionLeaders leaders, PartitionId id, 
             return;
         }
 
-        // Only the first leader knows how far its log was compacted.
-        _stable = Math.Max(_stable, read.LeaderEpoch == before.LeaderEpoch ? read.CompactsBefore : read.Stable);
-        if (_purgedBefore >= 0 && read.PurgedBefore > Math.Max(_purgedBefore, Position))
+        // A broker that has restarted in a round does not know how far that went.
+        _stable = Math.Max(_stable, read.LeaderEpoch == before.LeaderEpoch ? read.CompactsBefore : Math.Min(read.ClosedBefore, read.Stable));
+
+        // The values that earlier tombstones delete were gone before the first read.
+        _cleanAtFirstRead ??= Math.Max(read.CleanBefore, read.PurgedBefore);
+        if (read.PurgedBefore > Math.Max(_cleanAtFirstRead.Value, Position))
         {
             throw new IOException("compaction has removed tombstones during the backup; try again, or raise delete.retention.ms");
         }
-
-        _purgedBefore = Math.Max(_purgedBefore, read.PurgedBefore);
     }
 
     private void Write(ReadOnlySpan<byte> batches, bool isStable, IBufferWriter<byte> output)

@@ -23,12 +23,14 @@ internal sealed class RecordsBackup(StreamsService streams, TimeProvider time, S
     private readonly PartitionLeaders _leaders = new(streams, time);
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly List<string> _pastMoment = [];
+    private readonly List<string> _lackingUnread = [];
 
     /// <returns>Warnings.</returns>
     public async Task<List<string>> WriteAsync(StreamsSelection selection, CancellationToken ct)
     {
         StreamsMetadata metadata = streams.Metadata;
-        List<string> names = TopicSelection.Among(metadata.ListedNames, selection, "the cluster");
+        IEnumerable<string> visible = metadata.Names.Keys.Where(static name => !RestoreRules.IsStaged(name));
+        List<string> names = TopicSelection.Among(visible, selection, "the cluster");
         List<Topic> topics = names.ConvertAll(name => metadata.Find(name)!);
 
         Dictionary<PartitionId, CopiedRecords> before = await DescribeAsync(topics, ct);
@@ -45,15 +47,35 @@ internal sealed class RecordsBackup(StreamsService streams, TimeProvider time, S
 
         RecordsFormat.WriteMagic(_buffer);
         Write(new() { Contents = new() { CreatedMs = time.GetUtcNow().ToUnixTimeMilliseconds(), Topics = { names } } });
-        foreach (Topic topic in topics)
+
+        // Short topics come first. Kafka Streams deletes the records of its repartition topics soon after it has read them.
+        ILookup<Guid, long> lengths = before.ToLookup(static p => p.Key.Topic, static p => p.Value.HighWatermark - p.Value.Start);
+        List<string> complete = [];
+        foreach (Topic topic in topics.OrderBy(topic => lengths[topic.Id].Sum()))
         {
-            await WriteTopicAsync(topic, metadata.Defaults, Open, groups[topic.Id], ct);
+            complete.AddRange(await TryWriteTopicAsync(topic, metadata.Defaults, Open, groups[topic.Id], ct) ? [topic.Name] : []);
         }
 
+        _ = TopicSelection.Among(complete, selection, "the cluster");
+        List<string> warnings = [.. Warnings()];
+        warnings.ForEach(warning => Write(new() { Warning = warning }));
         Write(new() { IsComplete = true });
         await FlushAsync(ct);
-        return _pastMoment.Count == 0 ? [] :
-            [$"these topics were compacted meanwhile, and may have later records than the others: {UserText.List(_pastMoment.Distinct())}"];
+        return warnings;
+    }
+
+    private IEnumerable<string> Warnings()
+    {
+        if (_pastMoment.Count > 0)
+        {
+            yield return $"these topics were compacted during the backup, and may be ahead of the others: {UserText.List(_pastMoment.Distinct())}";
+        }
+
+        if (_lackingUnread.Count > 0)
+        {
+            yield return "records that a group had yet to read were deleted during the backup, so it lacks them: "
+                + UserText.List(_lackingUnread.Distinct());
+        }
     }
 
     private static ILookup<Guid, BackedUpGroup> GroupsByTopic(CoordinatorState moment) => (
@@ -69,13 +91,24 @@ internal sealed class RecordsBackup(StreamsService streams, TimeProvider time, S
         Partitions = topic.Partitions.Length,
         ReplicationFactor = topic.Partitions[0].ReplicationFactor,
         Settings = { topic.Settings.Given },
-        Inherited = { MirrorRules.Settings.Except(topic.Settings.Given.Keys).ToDictionary(static name => name, defaults.ValueForTopic) },
+        Inherited =
+        {
+            // The built-in value of min.insync.replicas depends on the replicas.
+            MirrorRules.Settings.Concat(defaults.ForTopic(TopicSettings.MinInSyncName) is null ? [] : [TopicSettings.MinInSyncName])
+                .Except(topic.Settings.Given.Keys).ToDictionary(static name => name, defaults.ValueForTopic),
+        },
         MinNextOffset = topic.Partitions.Max(static state => state.MinNextOffset),
     };
 
-    private async Task WriteTopicAsync(
-        Topic topic, ClusterDefaults defaults, Func<PartitionId, PartitionBackup> open, IEnumerable<BackedUpGroup> groups, CancellationToken ct)
+    // False if it was deleted meanwhile.
+    private async Task<bool> TryWriteTopicAsync(
+        Topic topic,
+        ClusterDefaults defaults,
+        Func<PartitionId, PartitionBackup> open,
+        IEnumerable<BackedUpGroup> groups,
+        CancellationToken ct)
     {
+        ILookup<int, long> positions = groups.SelectMany(static group => group.Offsets).ToLookup(static o => o.Index, static o => o.Offset);
         Write(new() { Topic = Describe(topic, defaults) });
         try
         {
@@ -91,13 +124,16 @@ internal sealed class RecordsBackup(StreamsService streams, TimeProvider time, S
 
                 Write(new() { PartitionEnd = partition.Position });
                 _pastMoment.AddRange(partition.HasPassedMoment ? [topic.Name] : []);
+                _lackingUnread.AddRange(positions[index].Any(offset => offset < partition.DeletedBefore) ? [topic.Name] : []);
             }
 
             groups.ToList().ForEach(group => Write(new() { Group = group }));
+            return true;
         }
         catch (TopicDeletedException)
         {
             Write(new() { IsDeleted = true });
+            return false;
         }
     }
 

@@ -45,13 +45,19 @@ internal sealed class RecordsRestore(StreamsService streams, TimeProvider time, 
             }
         }
 
+        List<string> warnings = [];
+        for (; entry.HasWarning; entry = await NextAsync(ct))
+        {
+            warnings.Add(entry.Warning);
+        }
+
         if (!entry.IsComplete)
         {
             throw RecordsFormat.Invalid("its entries are out of order");
         }
 
         _ = TopicSelection.Among(complete.Select(static topic => topic.Stored.Name), selection, "the backup");
-        return new(streams, time, selection, complete, contents.CreatedMs);
+        return new(streams, time, selection, complete, contents.CreatedMs) { WarningsOfBackup = warnings };
     }
 
     // Returns the entry that follows. Without a topic, it only skips.

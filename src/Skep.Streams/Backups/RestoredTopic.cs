@@ -30,7 +30,9 @@ internal sealed class RestoredTopic
         }
 
         // This cluster's defaults may differ, and would delete or compact what the backup's kept.
-        _settings = stored.Inherited.Where(s => KnownSetting.Find(s.Key) is not null && now.Defaults.ValueForTopic(s.Key) != s.Value)
+        bool Differs(KeyValuePair<string, string> setting) => setting.Key == TopicSettings.MinInSyncName
+            || (KnownSetting.Find(setting.Key) is not null && now.Defaults.ValueForTopic(setting.Key) != setting.Value);
+        _settings = stored.Inherited.Where(Differs)
             .ToImmutableSortedDictionary(StringComparer.Ordinal)
             .SetItems(stored.Settings)
             .SetItems(selection.Settings.Select(static s => KeyValuePair.Create(s.Key, KnownSetting.Normalize(s.Value))));

@@ -13,10 +13,12 @@ internal sealed class TopicActivation(
     StreamsService streams, TimeProvider time, StreamsSelection selection, List<RestoredTopic> topics, long createdMs)
 {
     private const int TopicsPerCommand = 500;
-    private const int MaxKeptNameLength = 200;
+    private const int MaxKeptNameLength = 231;
 
     // How many records a partition is assumed to have got in each second since the backup, at most.
     private const long LostPerSecond = 10_000;
+
+    public List<string> WarningsOfBackup { get; init; } = [];
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -30,20 +32,23 @@ internal sealed class TopicActivation(
 
         StreamsMetadata before = streams.Metadata;
         ILookup<Guid, long> ends = streams.Ends().ToLookup(static end => end.Key.Topic, static end => end.Value);
-        string suffix = $"-replaced-{topics[0].Id.ToString("N")[..8]}";
+
+        // With a suffix, the patterns of consumers and mirrors would still match.
+        string prefix = $"replaced-{topics[0].Id.ToString("N")[..8]}-";
         foreach (RestoredTopic[] some in topics.Chunk(TopicsPerCommand))
         {
             IEnumerable<ActivatedTopic> activated = some.Select(topic => new ActivatedTopic
             {
                 Topic = topic.Activated(),
-                ReplacedName = selection.Replace ? topic.Name[..Math.Min(topic.Name.Length, MaxKeptNameLength)] + suffix : "",
+                ReplacedName = selection.Replace ? prefix + topic.Name[..Math.Min(topic.Name.Length, MaxKeptNameLength)] : "",
+                OriginalName = topic.Stored.Name,
                 MinNextOffset = MinNextOffsetOf(topic, before.Find(topic.Name), ends),
             });
             (await streams.ProposeAndSpreadAsync(new() { Activate = new() { Topics = { activated } } }, ct)).ThrowIfRefused();
         }
 
-        List<string> kept = [.. streams.Metadata.Names.Keys.Where(name => name.EndsWith(suffix, StringComparison.Ordinal))];
-        return [.. Warnings(kept, before.Defaults)];
+        List<string> kept = [.. streams.Metadata.Names.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
+        return [.. WarningsOfBackup, .. Warnings(kept, before.Defaults)];
     }
 
     // Consumers may have stored the offsets of the records that were lost with the tail, for example in a database.

@@ -77,7 +77,8 @@ internal sealed partial class Replica
     {
         (copied.Start, copied.LeaderEpoch) = (Start, State?.LeaderEpoch ?? -1);
         (copied.IsCompacted, copied.CompactsBefore) = (_log.Compaction.IsUsed, _compactsBefore);
-        copied.PurgedBefore = _log.Compaction.PurgedBefore;
+        (copied.PurgedBefore, copied.CleanBefore) = (_log.Compaction.PurgedBefore, _log.Compaction.CleanBefore);
+        copied.ClosedBefore = _log.End.Segment;
         return copied;
     }
 }

@@ -77,7 +77,7 @@ internal sealed class MetadataCalls(LocalBroker broker)
         }
 
         MetadataTopic[] topics = wantsAll
-            ? [.. now.ListedNames.Select(name => now.Find(name)!)
+            ? [.. now.Names.Values.Select(id => now.Topics[id])
                 .Where(t => permissions.Allow(StreamsOperation.Describe, StreamsResource.Topic, t.Name))
                 .Select(t => Describe(now, t, request, permissions))]
             : Array.ConvertAll(request.Topics!, Find);

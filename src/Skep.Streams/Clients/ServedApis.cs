@@ -6,8 +6,6 @@ namespace Skep.Streams.Clients;
 /// <summary>The supported APIs. Clients choose features by this list, so it contains only what works at the cluster's level.</summary>
 internal static class ServedApis
 {
-    private const short LastVersionOfTransactions1 = 4;
-
     private static readonly Dictionary<short, KafkaApi> ByKey = KafkaApis.All.ToDictionary(static a => a.Key);
 
     private static readonly short[] OfFourthLevel =
@@ -24,10 +22,12 @@ internal static class ServedApis
             [.. Features.Select(static f => new FinalizedFeature { Name = f.Name, MinVersionLevel = f.Version, MaxVersionLevel = f.Version })],
     };
 
+    // This lists the requests of transaction version 2 too. A producer that learns of the feature keeps its connections, and would mix
+    // both versions otherwise.
     private static readonly ApiVersionsResponse BelowFourthLevel = new()
     {
         ApiKeys = [.. ByKey.Values.Where(static a => !OfFourthLevel.Contains(a.Key)).OrderBy(static a => a.Key)
-            .Select(static a => Range(a, a.Key is ApiKeys.EndTxn or ApiKeys.TxnOffsetCommit ? LastVersionOfTransactions1 : a.To))],
+            .Select(static a => Range(a, a.To))],
     };
 
     /// <summary>The API with a key; null if it is not supported.</summary>

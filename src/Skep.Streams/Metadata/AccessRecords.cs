@@ -123,7 +123,7 @@ internal static class AccessRecords
         return new Outcome(0, Number: removed.Length);
     }
 
-    private static StreamsRecord RecordOf(Acl acl, bool isRemoved) => new()
+    public static StreamsRecord RecordOf(Acl acl, bool isRemoved) => new()
     {
         Right = new StreamsRightChange { Right = acl.ToMessage(), IsRemoved = isRemoved },
     };

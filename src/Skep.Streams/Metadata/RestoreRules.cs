@@ -1,4 +1,5 @@
 using Skep.Kafka;
+using Skep.Streams.Access;
 using Skep.Streams.Replication;
 using Skep.V1;
 
@@ -7,11 +8,9 @@ namespace Skep.Streams.Metadata;
 /// <summary>A restore fills topics under names that no client can use, and then renames them. Pure.</summary>
 internal static class RestoreRules
 {
-    private const string StagedPrefix = "~restoring-";
+    public static string StagedName(string name) => CallerPermissions.StagedTopicPrefix + name;
 
-    public static string StagedName(string name) => StagedPrefix + name;
-
-    public static bool IsStaged(string name) => name.StartsWith(StagedPrefix, StringComparison.Ordinal);
+    public static bool IsStaged(string name) => CallerPermissions.IsStaged(StreamsResource.Topic, name);
 
     /// <summary>Changes all topics of the command, or none.</summary>
     public static Outcome Activate(StreamsMetadata now, ActivateTopics command, StreamsRecords changes)
@@ -28,11 +27,13 @@ internal static class RestoreRules
             if (now.Find(activated.Topic.Name) is { } replaced)
             {
                 changes.Records.Add((replaced with { Name = activated.ReplacedName }).ToRecord());
+                CopyDenials(now.Access, replaced.Name, activated.ReplacedName, changes);
                 RaiseEpochs(replaced, by: 1, minNextOffset: 0, changes);
                 epochs += replaced.Partitions.Max(static state => state.LeaderEpoch) + 1;
             }
 
             changes.Records.Add(new StreamsRecord { Topic = activated.Topic });
+            CopyDenials(now.Access, activated.OriginalName, activated.Topic.Name, changes);
             RaiseEpochs(now.Find(Wire.Id(activated.Topic.Id))!, epochs, activated.MinNextOffset, changes);
         }
 
@@ -65,6 +66,15 @@ internal static class RestoreRules
 
         bool replaces = activated.ReplacedName.Length > 0;
         return Refusal(now, activated.Topic.Name, replaces) ?? (replaces ? TopicName.Refusal(now, activated.ReplacedName) : null);
+    }
+
+    // A user who may read all topics but one must not get its records under another name.
+    private static void CopyDenials(AccessState access, string from, string to, StreamsRecords changes)
+    {
+        IEnumerable<Acl> copies = access.Acls
+            .Where(acl => acl.IsDenial && acl.IsFor(StreamsResource.Topic, from) && !acl.IsFor(StreamsResource.Topic, to))
+            .Select(acl => acl with { Name = to, IsPrefix = false });
+        changes.Records.AddRange(copies.Distinct().Except(access.Acls).Select(static acl => AccessRecords.RecordOf(acl, isRemoved: false)));
     }
 
     private static void RaiseEpochs(Topic topic, int by, long minNextOffset, StreamsRecords changes)

@@ -26,9 +26,6 @@ internal sealed record StreamsMetadata
     public ImmutableSortedDictionary<string, Guid> Names { get; private init; } =
         ImmutableSortedDictionary.Create<string, Guid>(StringComparer.Ordinal);
 
-    /// <summary>The names that clients can list.</summary>
-    public IEnumerable<string> ListedNames => Names.Keys.Where(static name => !RestoreRules.IsStaged(name));
-
     /// <summary>The ids of deleted topics.</summary>
     public ImmutableHashSet<Guid> Deleted { get; private init; } = [];
 

@@ -44,6 +44,11 @@ internal sealed partial class MirrorOperations(
             throw Refused(MirrorRules.Unsupported.Message!);
         }
 
+        if (spec.Source.AllowsPlainWithoutTls && StreamsLevel.WhyBelowFourth(streams.Metadata, "--sasl-plain-insecure") is { } tooEarly)
+        {
+            throw Refused(tooEarly);
+        }
+
         using SourceClient client = sync.Connect(spec);
         SourceReading reading = await sync.ReadAsync(client, spec, requiresStable: false, ct);
         SourceSnapshot source = reading.Source ?? throw Refused(

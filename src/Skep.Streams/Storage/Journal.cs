@@ -9,6 +9,8 @@ namespace Skep.Streams.Storage;
 /// </summary>
 internal sealed class Journal : IDisposable
 {
+    private const int MaxFilesWithMediumWrites = 2;
+
     private static readonly TimeSpan StalledPause = TimeSpan.FromMilliseconds(100);
 
     private readonly WatchedDisk _disk;
@@ -56,7 +58,10 @@ internal sealed class Journal : IDisposable
             _disk.ThrowIfFailed();
             JournalRound round = _filling;
             bool hasSynced = log.SyncedItselfIn == round.Number;
-            if (syncsFile || hasSynced || data.Length > _sizes.LargeBytes || round.Length + data.Length > _sizes.MaxRoundBytes)
+
+            // One more sync costs less than writing a medium batch twice, but one for each of many logs does not.
+            int largeBytes = round.Files.Count < MaxFilesWithMediumWrites ? _sizes.LargeBytes / 4 : _sizes.LargeBytes;
+            if (syncsFile || hasSynced || data.Length > largeBytes || round.Length + data.Length > _sizes.MaxRoundBytes)
             {
                 if (round.Files.Add(file) || !hasSynced)
                 {

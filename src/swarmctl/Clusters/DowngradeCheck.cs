@@ -13,6 +13,7 @@ internal static partial class DowngradeCheck
     /// <summary>The first format of the store that such a release cannot read.</summary>
     public const int FinalizedFormat = 3;
 
+    private const string NotOn030 = $"engine.labels.{SkepMark.EngineLabel}!=0.3.0";
     private const int MaxShown = 10;
     private const int LevelOfEarlierRelease = 2;
 
@@ -40,13 +41,13 @@ internal static partial class DowngradeCheck
         List<string> names =
         [
             .. services.Select(static service => service.Spec)
-                .Where(static spec => FixedAddresses.Of(spec).Any()
+                .Where(static spec => FixedAddresses.Of(spec).Any() || spec.Task.Placement?.Constraints.Contains(NotOn030) == true
                     || SkepLabels.GrantedBy(spec).Any(static granted => granted.Label.Level > LevelOfEarlierRelease))
                 .Select(static spec => spec.Annotations.Name).Order(StringComparer.Ordinal),
         ];
         return names.Count == 0 ? null
-            : "that release would run services without their fixed addresses, shared networks, pull policy or host options. Remove these "
-                + $"settings first from {UserText.List(names)}";
+            : "that release would run services without their fixed addresses, shared networks, pull policy or host options, and cannot "
+                + $"run new pipelines. Remove these settings first from {UserText.List(names)}";
     }
 
     private static IEnumerable<string> FixesFor(ServiceSpec spec)

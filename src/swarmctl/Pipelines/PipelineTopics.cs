@@ -12,6 +12,7 @@ internal static class PipelineTopics
 {
     // Allowance for a part's framing, and for the other parts in its batch.
     private const long PartBytes = 1024 * 1024;
+    private const int MaxPassedRecordBytes = 100 * 1024 * 1024;
     private const string MaxMessageBytes = "max.message.bytes";
 
     /// <summary>Creates those that are missing.</summary>
@@ -29,7 +30,9 @@ internal static class PipelineTopics
         definition = await withRules(partitions);
 
         // Consumers read the results of windows in order only from one partition.
-        await TopicAsync(streams, definition.Target, definition.Passing is null ? 1 : partitions, [], ct);
+        await (definition.Passing is null
+            ? TopicAsync(streams, definition.Target, partitions: 1, [], ct)
+            : TopicAsync(streams, definition.Target, partitions, [new() { Name = MaxMessageBytes, Value = $"{MaxPassedRecordBytes}" }], ct));
         await TopicAsync(streams, definition.PartsTopic, partitions: 1, SettingsOfParts(definition), ct);
         return definition;
     }

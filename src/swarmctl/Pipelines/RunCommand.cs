@@ -118,6 +118,11 @@ internal static class RunCommand
         {
             throw new UserException($"this task stops: {e.Message}");
         }
+        catch (KafkaException e) when (e.Code is KafkaError.MessageTooLarge or KafkaError.InvalidRecord or KafkaError.InvalidTimestamp)
+        {
+            // Each attempt would write and abort the records before that one again, while the task seemed healthy.
+            throw new UserException($"this task stops, because a topic refuses its record: {e.Message}. Change that topic's settings");
+        }
         catch (Exception e) when (e is IOException or KafkaException or UserException or InvalidDataException or KafkaFormatException)
         {
             return e.Message;

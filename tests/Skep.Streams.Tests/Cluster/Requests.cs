@@ -26,6 +26,12 @@ internal static class Requests
 
     public static FetchedPartition Result(this FetchResponse response) => response.Responses[0].Partitions[0];
 
+    public static void DeleteBefore(this SimulatedClient client, string topic, long offset)
+    {
+        var request = new DeleteRecordsRequest { TimeoutMs = 3_000, Topics = [new() { Name = topic, Partitions = [new() { Offset = offset }] }] };
+        Assert.Equal(0, client.Ask<DeleteRecordsResponse>(1, request)!.Topics[0].Partitions[0].ErrorCode);
+    }
+
     public static OffsetCommitRequest Commit(string group, string topic, long offset) => new()
     {
         GroupId = group,

@@ -43,9 +43,9 @@ internal static class ImageVolumeAdoption
             UnreportedWrites.Watch(tx, service, task, added);
             Keep(tx, service, task, node, written, now);
         }
-        else if (!task.IsWanted() && UnreportedWrites.IsWatched(tx, task))
+        else if (UnreportedWrites.OfReplacedTask(tx, task, written) is [_, ..] unreported)
         {
-            UnreportedWrites.KeepAside(tx, service, node, written, now);
+            UnreportedWrites.KeepAside(tx, service, node, unreported, now);
         }
         else if (written.Count > 0)
         {

@@ -29,9 +29,18 @@ internal static class UnreportedWrites
             List<string> tasks = [.. found.WatchedTaskIds.Where(id => MayStillReport(tx.Get<SwarmTask>(id))).Union([task.Id])];
             found.WatchedTaskIds.Clear();
             found.WatchedTaskIds.Add(tasks.TakeLast(MaxWatchedTasks));
+            found.WatchedSpecVersion = task.SpecVersion?.Index ?? 0;
         });
 
-    public static bool IsWatched(IStoreView view, SwarmTask task) =>
+    /// <summary>The written volumes of a replaced task that nobody has been warned about. It may have started without a report.</summary>
+    public static List<ImageVolume> OfReplacedTask(IStoreView view, SwarmTask task, List<ImageVolume> written)
+    {
+        bool couldKeep = IsWatched(view, task) || (ServiceData.Stored.Find(view, task.ServiceId) is { HasWatchedSpecVersion: true } found
+            && found.WatchedSpecVersion == (task.SpecVersion?.Index ?? 0));
+        return task.IsWanted() || !couldKeep ? [] : written.FindAll(static volume => !volume.WasReported);
+    }
+
+    private static bool IsWatched(IStoreView view, SwarmTask task) =>
         ServiceData.Stored.Find(view, task.ServiceId)?.WatchedTaskIds.Contains(task.Id) == true;
 
     /// <summary>The paths to which a task may have written since its node's last report.</summary>
@@ -74,7 +83,7 @@ internal static class UnreportedWrites
     public static void KeepOfRemovedService(WriteTransaction tx, Node node, VolumeReport report, Timestamp now)
     {
         List<ImageVolume> unreported = [.. report.ImageVolumes.Where(static volume => volume is { IsWritten: true, WasReported: false })];
-        if (unreported.Count == 0)
+        if (unreported.Count == 0 || !FinalizedRelease.Has(tx, Feature.FoundData))
         {
             return;
         }

@@ -63,7 +63,7 @@ internal sealed class Subscriptions
         if (known.Pattern is { } pattern)
         {
             CallerPermissions permissions = _metadata.Access.Of(key.Caller);
-            names = names.Concat(_metadata.ListedNames.Where(
+            names = names.Concat(_metadata.Names.Keys.Where(
                 name => pattern.IsMatch(name) && permissions.Allow(StreamsOperation.Describe, StreamsResource.Topic, name)));
         }
 

@@ -52,8 +52,8 @@ public sealed class A_backup_of_topics
         cluster.Until("the first values are gone", () => cluster[1].Broker!.Data.Get(cluster.Partitions[1].Id).Compaction.CleanBefore >= 20, 60);
         output.Resume();
 
-        Assert.Contains("compacted meanwhile", Assert.Single(cluster.Finish(backup)), StringComparison.Ordinal);
-        cluster.Restore(output.ToArray(), AsCopies);
+        Assert.Contains("compacted during the backup", Assert.Single(cluster.Finish(backup)), StringComparison.Ordinal);
+        Assert.Equal(cluster.Finish(backup), cluster.Restore(output.ToArray(), AsCopies));
         Assert.Equal(cluster.RecordsOf("topic2"), cluster.RecordsOf("copy-topic2"));
     });
 
@@ -73,6 +73,24 @@ public sealed class A_backup_of_topics
 
         cluster.Restore(output.ToArray(), AsCopies);
         Assert.Equal(["copy-topic1", "topic1"], cluster.Managers.Metadata.Names.Keys);
+    });
+
+    [Fact]
+    public void Warns_if_records_that_a_group_had_yet_to_read_are_deleted_meanwhile() => SimulatedCluster.ForSeeds(1, 1, cluster =>
+    {
+        cluster.Create([1]);
+        cluster.Create([1]).Write(5);
+        SimulatedClient client = cluster.ClientOf(1);
+        client.Produce("topic1", Batches.Of(new string('x', 300_000)));
+        client.Commit("billing", "topic2", 1);
+        using var output = new PausedStream();
+        Task<List<string>> backup = cluster.StartBackup(output);
+        cluster.Until("the backup has the first topic", () => output.Length > 0);
+
+        client.DeleteBefore("topic2", 3);
+        output.Resume();
+
+        Assert.EndsWith("so it lacks them: topic2", Assert.Single(cluster.Finish(backup)));
     });
 
     [Fact]

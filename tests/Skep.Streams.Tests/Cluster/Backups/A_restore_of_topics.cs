@@ -1,4 +1,5 @@
 using Skep.Kafka;
+using Skep.Streams.Access;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.Streams.Tests.Brokers;
@@ -17,8 +18,7 @@ public sealed class A_restore_of_topics
         WithRecords(cluster =>
         {
             cluster.Restore(cluster.BackUp(), new() { Prefix = "not-" });
-            var before = new DeleteRecordsRequest { TimeoutMs = 3_000, Topics = [new() { Name = Topic, Partitions = [new() { Offset = 2 }] }] };
-            Assert.Equal(0, cluster.ClientOf(1).Ask<DeleteRecordsResponse>(1, before)!.Topics[0].Partitions[0].ErrorCode);
+            cluster.ClientOf(1).DeleteBefore(Topic, 2);
             (backup, records) = (cluster.BackUp(), cluster.RecordsOf(Topic, start: 2));
         });
 
@@ -87,8 +87,24 @@ public sealed class A_restore_of_topics
 
         MetadataTopic listed = Assert.Single(cluster.ClientOf(1).Ask<MetadataResponse>(12, new MetadataRequest())!.Topics);
         Assert.Equal((Topic, cluster.Partitions[0].Id.Topic), (listed.Name, listed.TopicId));
+        Assert.Equal(KafkaError.TopicAuthorizationFailed, cluster.ClientOf(1).Fetch(RestoreRules.StagedName(Topic), 0).Result().ErrorCode);
         cluster.Restore(backup, new() { Prefix = "copy-" });
         Assert.Equal(["copy-topic1", Topic], cluster.Managers.Metadata.Names.Keys);
+    });
+
+    [Fact]
+    public void Gives_a_user_no_topic_under_another_name_that_is_denied_to_them() => WithRecords(cluster =>
+    {
+        var allowance = new Acl(StreamsResource.Topic, Acl.All, IsPrefix: false, Acl.All, Acl.All, StreamsOperation.Read, IsDenial: false);
+        Acl denial = allowance with { Name = "topic", IsPrefix = true, IsDenial = true };
+        cluster.Managers.Propose(new() { Acls = new() { Add = { allowance.ToMessage(), denial.ToMessage() }, Close = true } });
+        byte[] backup = cluster.BackUp();
+
+        cluster.Restore(backup, new() { Replace = true });
+        cluster.Restore(backup, new() { Prefix = "copy-" });
+
+        IEnumerable<short> errors = cluster.Managers.Metadata.Names.Keys.Select(name => cluster.ClientOf(name).Fetch(name, 0).Result().ErrorCode);
+        Assert.Equal(Enumerable.Repeat(KafkaError.TopicAuthorizationFailed, 3), errors);
     });
 
     [Fact]

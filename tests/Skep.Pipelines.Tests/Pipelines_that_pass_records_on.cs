@@ -34,8 +34,10 @@ public sealed class Pipelines_that_pass_records_on
         Assert.Equal(new(1, expected is null ? new() { Filtered = 1 } : new() { Passed = 1 }), place);
         Assert.All(passer.Output, record =>
         {
-            Assert.Equal((1_234, "k1", expected), (record.TimeMs, Encoding.UTF8.GetString(record.Key!), Encoding.UTF8.GetString(record.Value!)));
-            Assert.Equal(headers.Select(static h => (h.Name, h.Value?.Length)), record.Headers.Select(static h => (h.Name, h.Value?.Length)));
+            Assert.Equal(
+                (1_234, "k1", expected), (record.TimeMs, Encoding.UTF8.GetString(record.Key!), Encoding.UTF8.GetString(record.Value!)));
+            Assert.Equal(
+                headers.Select(static h => (h.Name, h.Value?.Length)), record.Headers.Select(static h => (h.Name, h.Value?.Length)));
         });
     }
 
@@ -101,7 +103,7 @@ public sealed class Pipelines_that_pass_records_on
     public void Write_each_value_exactly_once(int seed)
     {
         const int RoughSteps = 200;
-        (var random, var topics, var clock) = (new Random(seed), new FakeStreams(), new FakeTimeProvider());
+        (Random random, FakeStreams topics, FakeTimeProvider clock) = (new(seed), new(), new());
         var brokers = new TransactionalStreams(topics, PlantedFault.None);
         bool isUnique = seed % 2 == 0;
         PipelineDefinition definition =

@@ -22,7 +22,8 @@ public sealed class Pipelines_with_the_current_rules
     {
         IEnumerable<long> times = Enumerable.Range(0, 3_000).Select(i => StartMs + (i * 100L) + (i == wrong ? minutesAhead * Minute : 0));
 
-        List<JsonElement> results = await RunAsync(Current($"{Counting}disorder = {disorder}"), times.Select(static t => $"{{\"ts\":{t}}}"));
+        List<JsonElement> results =
+            await RunAsync(Current($"{Counting}disorder = {disorder}"), times.Select(static t => $"{{\"ts\":{t}}}"));
 
         Assert.Equal(
             Enumerable.Range(0, 5).Select(minute => minute == wrong / 600 ? 599 : 600),
@@ -99,7 +100,7 @@ public sealed class Pipelines_with_the_current_rules
         GroupedMeasure merged = Count(large, "eeeeebb");
         merged.Merge(large.ReadMeasure(Count(small, "eabcd").ToBytes()));
 
-        JsonElement result = JsonElement.Parse(new Merging.WindowResult(StartMs, merged, new(), []).ToJson(large));
+        var result = JsonElement.Parse(new Merging.WindowResult(StartMs, merged, new(), []).ToJson(large));
         Assert.Equal("""[{"group":{"n":"b"},"count":3},{"group":{"n":"a"},"count":1}]""", result.GetProperty("groups").GetRawText());
         Assert.Equal((12, true), (result.GetProperty("count").GetInt32(), result.GetProperty("groups_overflowed").GetBoolean()));
     }
@@ -111,7 +112,8 @@ public sealed class Pipelines_with_the_current_rules
     public void Count_only_as_many_groups_as_fit_into_memory(string sketch, int partitions)
     {
         PipelineDefinition definition = Text.Definition(
-            $"source = in\ntarget = out\nwindow = 1m\nfield = f\nsketch = {sketch}\ngroup by = g\nmemory = 1g").WithCurrentRules(partitions);
+            $"source = in\ntarget = out\nwindow = 1m\nfield = f\nsketch = {sketch}\ngroup by = g\nmemory = 1g").WithCurrentRules(
+                partitions);
 
         Assert.InRange(definition.BytesNeeded(partitions), 0, definition.MemoryBytes);
         Assert.InRange(definition.GroupCapacity, definition.MaxGroups + 1, definition.Sketch.MaxCountedGroups);

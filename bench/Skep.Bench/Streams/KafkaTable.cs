@@ -34,7 +34,8 @@ internal static class KafkaTable
             ("batches of 100-byte records", (brokers, topic) => ProduceAsync(brokers, topic, new(100, 5, 131072, 10_000, seconds))),
             ("batches of 1,000-byte records", (brokers, topic) => ProduceAsync(brokers, topic, new(1000, 5, 131072, 10_000, seconds))),
             ("one record at a time", (brokers, topic) => ProduceAsync(brokers, topic, new(100, 0, 16384, 1, seconds))),
-            ("transactions of 10 records", (brokers, topic) => load.RunAsync("transact", brokers, topic, "1", "1", "10", "0", $"{seconds}")),
+            ("transactions of 10 records", (brokers, topic) => load.RunAsync(
+                "transact", brokers, topic, "1", "1", "10", "0", $"{seconds}")),
             ("consuming 100-byte records", (brokers, topic) => ReadAsync(brokers, topic, 100)),
             ("consuming 1,000-byte records", (brokers, topic) => ReadAsync(brokers, topic, 1000)),
         ];
@@ -55,7 +56,8 @@ internal static class KafkaTable
             }
             double[] ratios = [.. rates.Select(static pair => pair.Skep / pair.Kafka)];
             Console.WriteLine(
-                $"{name,-32} {Machine.Median(rates.Select(static r => r.Skep)),12:0} {Machine.Median(rates.Select(static r => r.Kafka)),12:0} "
+                $"{name,-32} {Machine.Median(rates.Select(static r => r.Skep)),12:0} "
+                + $"{Machine.Median(rates.Select(static r => r.Kafka)),12:0} "
                 + $"{$"{Machine.Median(ratios):0.00} ({ratios.Min():0.00}-{ratios.Max():0.00})",22}");
         }
     }

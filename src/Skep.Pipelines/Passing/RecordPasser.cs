@@ -26,7 +26,8 @@ public sealed class RecordPasser(RecordFilter? filter, PassingRules rules, Batch
     private static readonly PassingTally OneSkipped = new() { Skipped = 1 };
 
     private readonly bool _usesRecordFields =
-        RecordFields.AreUsedIn(filter?.Text) || RecordFields.AreUsedIn(rules.Select.Text) || RecordFields.AreUsedIn(rules.Unique?.Field.Text);
+        RecordFields.AreUsedIn(filter?.Text) || RecordFields.AreUsedIn(rules.Select.Text)
+            || RecordFields.AreUsedIn(rules.Unique?.Field.Text);
 
     private readonly ArrayBufferWriter<byte> _withRecordFields = new();
     private long _outputBytes;

@@ -6,7 +6,8 @@ namespace Skep.Pipelines.Passing;
 
 /// <summary>
 /// The values that <c>unique</c> has seen. Their hashes are logged in the transaction that passes their records on, and enter the Bloom
-/// filter only once that has committed: a filter cannot forget, and would drop the records of an aborted transaction when they are repeated.
+/// filter only once that has committed: a filter cannot forget, and would drop the records of an aborted transaction when they are
+/// repeated.
 /// </summary>
 public sealed class SeenKeys(Uniqueness rules)
 {

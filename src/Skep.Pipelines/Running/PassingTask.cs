@@ -32,7 +32,7 @@ public sealed class PassingTask(
         try
         {
             await FindPartitionsAsync(ct);
-            Dictionary<int, long> wanted = _places.ToDictionary(static p => p.Key, static p => p.Value.Next);
+            var wanted = _places.ToDictionary(static p => p.Key, static p => p.Value.Next);
             IReadOnlyList<FetchedRecords> fetched = await streams.FetchAsync(definition.Source, wanted, ct);
 
             // The output may be full before the last partition, so the longest backlog comes first.

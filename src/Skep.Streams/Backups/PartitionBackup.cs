@@ -44,7 +44,7 @@ internal sealed class PartitionBackup(PartitionLeaders leaders, PartitionId id, 
         FollowCompaction(read);
         if (read.Error != 0)
         {
-            DeletedBefore = Position = read.Start;
+            (DeletedBefore, Position) = (read.Start, read.Start);
         }
         else if (isStable || Position >= _stable)
         {
@@ -78,7 +78,8 @@ internal sealed class PartitionBackup(PartitionLeaders leaders, PartitionId id, 
         }
 
         // A broker that has restarted in a round does not know how far that went.
-        _stable = Math.Max(_stable, read.LeaderEpoch == before.LeaderEpoch ? read.CompactsBefore : Math.Min(read.ClosedBefore, read.Stable));
+        long successorsEnd = read.LeaderEpoch == before.LeaderEpoch ? read.CompactsBefore : Math.Min(read.ClosedBefore, read.Stable);
+        _stable = Math.Max(_stable, successorsEnd);
 
         // The values that earlier tombstones delete were gone before the first read.
         _cleanAtFirstRead ??= Math.Max(read.CleanBefore, read.PurgedBefore);

@@ -21,7 +21,8 @@ public sealed class RecordBackups(StreamsService streams, TimeProvider time) : I
     public Task<List<string>> BackUpAsync(StreamsSelection selection, Stream output, CancellationToken ct) =>
         AsLeaderAsync(() => new RecordsBackup(streams, time, output).WriteAsync(selection, ct), ct);
 
-    public async Task<Func<CancellationToken, Task<List<string>>>> StageAsync(StreamsSelection selection, Stream input, CancellationToken ct)
+    public async Task<Func<CancellationToken, Task<List<string>>>> StageAsync(
+        StreamsSelection selection, Stream input, CancellationToken ct)
     {
         await DiscardAsync(ct);
         await using var buffered = new BufferedStream(input, ReadBufferBytes);

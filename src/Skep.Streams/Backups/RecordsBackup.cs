@@ -68,7 +68,8 @@ internal sealed class RecordsBackup(StreamsService streams, TimeProvider time, S
     {
         if (_pastMoment.Count > 0)
         {
-            yield return $"these topics were compacted during the backup, and may be ahead of the others: {UserText.List(_pastMoment.Distinct())}";
+            yield return "these topics were compacted during the backup, and may be ahead of the others: "
+                + UserText.List(_pastMoment.Distinct());
         }
 
         if (_lackingUnread.Count > 0)

@@ -68,7 +68,8 @@ internal sealed class RestoredTopic
         Create = new CreateTopic
         {
             Topic = new() { Id = Wire.Bytes(Id), Name = RestoreRules.StagedName(Name), Settings = { _settings.SetItems(WhileStaged) } },
-            Partitions = { Placement.Choose(now, Stored.Partitions, ReplicationFactor).Select(static p => new Replicas { Brokers = { p } }) },
+            Partitions =
+                { Placement.Choose(now, Stored.Partitions, ReplicationFactor).Select(static p => new Replicas { Brokers = { p } }) },
             IsStaged = true,
         },
     };
@@ -76,5 +77,6 @@ internal sealed class RestoredTopic
     public TopicInfo Activated() => new() { Id = Wire.Bytes(Id), Name = Name, Settings = { _settings } };
 
     public bool HasExpired(ClusterDefaults defaults, long nowMs) =>
-        new TopicSettings(_settings, defaults) is { Deletes: true, Retention: { } retention } && nowMs - LatestMs > retention.TotalMilliseconds;
+        new TopicSettings(_settings, defaults) is { Deletes: true, Retention: { } retention }
+            && nowMs - LatestMs > retention.TotalMilliseconds;
 }

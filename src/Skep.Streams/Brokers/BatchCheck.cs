@@ -71,7 +71,9 @@ internal static class BatchCheck
         return default;
     }
 
-    /// <summary>Names the records for which <see cref="Check"/> has refused a batch, so that a client can tell them from the others.</summary>
+    /// <summary>
+    /// Names the records for which <see cref="Check"/> has refused a batch, so that a client can tell them from the others.
+    /// </summary>
     /// <returns>Nothing if the cause is in the batch as a whole.</returns>
     public static ProduceRecordError[] FindRefusedRecords(ReadOnlySpan<byte> records, short error, TopicSettings settings, long nowMs)
     {
@@ -80,7 +82,8 @@ internal static class BatchCheck
         try
         {
             if (error is not (KafkaError.InvalidRecord or KafkaError.InvalidTimestamp)
-                || !RecordBatch.TryRead(records, out RecordBatch batch) || batch.HasBrokerTimes || batch.Compression > KafkaCompression.Zstd)
+                || !RecordBatch.TryRead(records, out RecordBatch batch) || batch.HasBrokerTimes
+                || batch.Compression > KafkaCompression.Zstd)
             {
                 return [];
             }

@@ -32,7 +32,8 @@ internal sealed partial class Replica
             Error = read.Error,
             Batches = ByteString.CopyFrom(read.Buffer.AsSpan(0, read.Length)),
             Stable = read.LastStable,
-            Aborted = { (read.Aborted ?? []).Select(static a => new AbortedFrom { ProducerId = a.ProducerId, FirstOffset = a.FirstOffset }) },
+            Aborted =
+                { (read.Aborted ?? []).Select(static a => new AbortedFrom { ProducerId = a.ProducerId, FirstOffset = a.FirstOffset }) },
         };
         if (read.Buffer is { } buffer)
         {

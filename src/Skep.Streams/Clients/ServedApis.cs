@@ -16,10 +16,12 @@ internal static class ServedApis
     private static readonly ApiVersionsResponse AtFourthLevel = new()
     {
         ApiKeys = [.. ByKey.Values.OrderBy(static a => a.Key).Select(static a => Range(a, a.To))],
-        SupportedFeatures = [.. Features.Select(static f => new SupportedFeature { Name = f.Name, MinVersion = 1, MaxVersion = f.Version })],
+        SupportedFeatures =
+            [.. Features.Select(static f => new SupportedFeature { Name = f.Name, MinVersion = 1, MaxVersion = f.Version })],
         FinalizedFeaturesEpoch = StreamsLevel.Fourth,
         FinalizedFeatures =
-            [.. Features.Select(static f => new FinalizedFeature { Name = f.Name, MinVersionLevel = f.Version, MaxVersionLevel = f.Version })],
+            [.. Features.Select(
+                static f => new FinalizedFeature { Name = f.Name, MinVersionLevel = f.Version, MaxVersionLevel = f.Version })],
     };
 
     // This lists the requests of transaction version 2 too. A producer that learns of the feature keeps its connections, and would mix

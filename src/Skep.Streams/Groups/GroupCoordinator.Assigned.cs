@@ -79,7 +79,8 @@ internal sealed partial class GroupCoordinator
             return live;
         }
 
-        if (_groups.GetValueOrDefault(id) is { IsVacant: false } || table.Groups.GetValueOrDefault(id)?.State is not { IsAssigned: true } state)
+        if (_groups.GetValueOrDefault(id) is { IsVacant: false }
+            || table.Groups.GetValueOrDefault(id)?.State is not { IsAssigned: true } state)
         {
             return null;
         }

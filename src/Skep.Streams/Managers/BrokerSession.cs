@@ -269,7 +269,7 @@ internal sealed class BrokerSession : IDisposable
             case BrokerMessage.MessageOneofCase.Markers or BrokerMessage.MessageOneofCase.Latest:
                 _requests.GetValueOrDefault(message.Markers?.Id ?? message.Latest.Id)?.TrySetResult(message);
                 break;
-            case BrokerMessage.MessageOneofCase.Copied when _requests.TryGetValue(message.Copied.Id, out var request):
+            case BrokerMessage.MessageOneofCase.Copied when _requests.GetValueOrDefault(message.Copied.Id) is { } request:
                 TakeCopied(message, request);
                 break;
             case BrokerMessage.MessageOneofCase.Disk:

@@ -12,7 +12,8 @@ internal sealed class QuotaCalls(
     private const string User = "user", ClientId = "client-id";
     private const sbyte MatchName = 0, MatchDefault = 1, MatchAny = 2;
     private const int MaxNameLength = 249;
-    private const string Denied = "this needs permission for the cluster's settings: grant it with swarmctl streams allow USER administer '*'";
+    private const string Denied =
+        "this needs permission for the cluster's settings: grant it with swarmctl streams allow USER administer '*'";
 
     /// <summary>Handles a request; null if it belongs to another API.</summary>
     public async Task<ReadOnlyMemory<byte>?> HandleAsync(KafkaCall call)
@@ -33,7 +34,7 @@ internal sealed class QuotaCalls(
 
     private static bool Matches(QuotaEntity entity, DescribeClientQuotasRequest request)
     {
-        Dictionary<string, string> parts = PartsOf(entity).ToDictionary();
+        var parts = PartsOf(entity).ToDictionary();
         bool IsMatch(QuotaFilter filter) => parts.TryGetValue(filter.EntityType, out string? name) && filter.MatchType switch
         {
             MatchName => name.Length > 0 && name == filter.Match,
@@ -122,7 +123,8 @@ internal sealed class QuotaCalls(
             {
                 ErrorCode = outcome.Error,
                 ErrorMessage = outcome.Message,
-                Entity = [.. entry.Entity.Select(static e => new AlteredQuotaEntity { EntityType = e.EntityType, EntityName = e.EntityName })],
+                Entity =
+                    [.. entry.Entity.Select(static e => new AlteredQuotaEntity { EntityType = e.EntityType, EntityName = e.EntityName })],
             });
         }
 

@@ -289,7 +289,8 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         { Topics: var topics } when topics.Values.Any(static t => t.Partitions.Any(static p => p.MinNextOffset > 0)) => "skipped offsets",
         { Mirrors: var mirrors } when mirrors.ByName.Values.Any(static m => m.Spec.Source.AllowsPlainWithoutTls) => "--sasl-plain-insecure",
         _ when Groups.Stored.Values.Any(static group => group.State?.AssignedMembers.Count > 0) => "group.protocol=consumer",
-        _ when Transactions.Table.All.Values.Any(static id => id.Ended is not null || id.Open?.IsVersion2 == true) => "transaction version 2",
+        _ when Transactions.Table.All.Values.Any(static id => id.Ended is not null || id.Open?.IsVersion2 == true) =>
+            "transaction version 2",
         _ => null,
     };
 

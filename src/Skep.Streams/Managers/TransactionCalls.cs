@@ -145,8 +145,11 @@ internal sealed class TransactionCalls(
     {
         TransactionCommand command = Command(call, request.TransactionalId, request.ProducerId, request.ProducerEpoch);
         command.End = request.Committed;
-        (short error, ProducerEpoch? next) = Refusal(call, command.Id) is { } refusal ? (refusal, null) : await coordinator.EndAsync(command);
-        return next is null ? new() { ErrorCode = ForVersion(call, error) } : new() { ProducerId = next.Id, ProducerEpoch = (short)next.Epoch };
+        (short error, ProducerEpoch? next) =
+            Refusal(call, command.Id) is { } refusal ? (refusal, null) : await coordinator.EndAsync(command);
+        return next is null
+            ? new() { ErrorCode = ForVersion(call, error) }
+            : new() { ProducerId = next.Id, ProducerEpoch = (short)next.Epoch };
     }
 
     // Ids that a client may not describe are omitted, not denied.

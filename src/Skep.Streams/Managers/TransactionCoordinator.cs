@@ -142,7 +142,8 @@ internal sealed partial class TransactionCoordinator(
     {
         ProducerEpoch producer = query.Writes[0].Producer;
         var add = new AddToTransaction { Partitions = { query.Writes.Select(static write => write.Partition).Distinct() } };
-        (TransactionTable after, short error) = await ProposeAsync(new() { Id = query.Id, Producer = producer, Add = add, IsVersion2 = true });
+        (TransactionTable after, short error) =
+            await ProposeAsync(new() { Id = query.Id, Producer = producer, Add = add, IsVersion2 = true });
         error = error == 0 ? await WaitForMarkersAsync(after.Find(query.Id)) : error;
         if (error is KafkaError.NotCoordinator or KafkaError.CoordinatorNotAvailable or KafkaError.ConcurrentTransactions)
         {

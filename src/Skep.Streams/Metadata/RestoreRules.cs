@@ -54,7 +54,8 @@ internal static class RestoreRules
         }
 
         return replaces ? null : new Outcome(
-            KafkaError.TopicAlreadyExists, $"topic {name} exists: add --replace, which keeps its records, or --prefix, or list other topics");
+            KafkaError.TopicAlreadyExists,
+            $"topic {name} exists: add --replace, which keeps its records, or --prefix, or list other topics");
     }
 
     private static Outcome? Refusal(StreamsMetadata now, ActivatedTopic activated)

@@ -2,7 +2,9 @@ using Skep.Streams.Metadata;
 
 namespace Skep.Streams.Quotas;
 
-/// <summary>Measures one kind of traffic at a broker, and says how long a client that exceeds its quota must pause. It has no clock.</summary>
+/// <summary>
+/// Measures one kind of traffic at a broker, and says how long a client that exceeds its quota must pause. It has no clock.
+/// </summary>
 /// <param name="rate">The name of the quota.</param>
 internal sealed class QuotaThrottle(string rate)
 {

@@ -19,7 +19,7 @@ internal static class PassingProgress
     public static string Summary(PassingTally tally) =>
         $"{tally.Passed:N0} passed, {tally.Filtered:N0} filtered, {tally.Repeated:N0} repeated, {tally.Skipped:N0} skipped";
 
-    /// <summary>Null if the filter of <c>unique</c> has had room for all values.</summary>
+    /// <summary>Null if the filter of <c>unique</c> has had the capacity for all values.</summary>
     public static string? WhyFull(PipelineDefinition definition, PassingTally tally) =>
         tally.Unremembered == 0 ? null : $"{Full(definition)} ({tally.Unremembered:N0} records have found it full)";
 

@@ -32,7 +32,8 @@ internal static class PipelineTopics
         // Consumers read the results of windows in order only from one partition.
         await (definition.Passing is null
             ? TopicAsync(streams, definition.Target, partitions: 1, [], ct)
-            : TopicAsync(streams, definition.Target, partitions, [new() { Name = MaxMessageBytes, Value = $"{MaxPassedRecordBytes}" }], ct));
+            : TopicAsync(
+                streams, definition.Target, partitions, [new() { Name = MaxMessageBytes, Value = $"{MaxPassedRecordBytes}" }], ct));
         await TopicAsync(streams, definition.PartsTopic, partitions: 1, SettingsOfParts(definition), ct);
         return definition;
     }

@@ -29,7 +29,8 @@ internal static class UpdatePipelineCommand
         PipelineDefinition old = pipeline.Read();
         if ((old.Passing is null) != (next.Passing is null))
         {
-            throw new UserException($"{next.Name} cannot change between aggregating and passing records on: remove it, and create it again");
+            throw new UserException(
+                $"{next.Name} cannot change between aggregating and passing records on: remove it, and create it again");
         }
         if (new PipelineUpdate(old, next).Obstacle is { } changed && !s.Flags.GetValue(Restart))
         {

@@ -30,13 +30,15 @@ internal static class QuotaCommand
         QuotaOperation[] changes = [.. Change(run, Produce, ProducerRate), .. Change(run, Consume, ConsumerRate)];
         if (entity.Length == 0 != (changes.Length == 0))
         {
-            throw new UserException("a quota needs whom and what to limit, such as: swarmctl streams quota --for-user billing --produce 10MiB");
+            throw new UserException(
+                "a quota needs whom and what to limit, such as: swarmctl streams quota --for-user billing --produce 10MiB");
         }
 
         ApiVersionsResponse offered = await run.Kafka.SendAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0, ct);
         if (!offered.ApiKeys.Any(static api => api.ApiKey == ApiKeys.AlterClientQuotas))
         {
-            throw new UserException("quotas need Skep 0.4 on all managers and brokers: upgrade them, and run swarmctl cluster finalize-upgrade");
+            throw new UserException(
+                "quotas need Skep 0.4 on all managers and brokers: upgrade them, and run swarmctl cluster finalize-upgrade");
         }
 
         if (changes.Length > 0)

@@ -4,7 +4,8 @@ using Swarmctl.Connection;
 namespace Swarmctl.Streams;
 
 /// <summary>
-/// <c>swarmctl streams …</c>: commands for Skep's or Kafka's brokers. Broker discovery, ACLs, mirrors and backups use a manager's control socket.
+/// <c>swarmctl streams …</c>: commands for Skep's or Kafka's brokers. Broker discovery, ACLs, mirrors and backups use a manager's
+/// control socket.
 /// </summary>
 internal static class StreamsCommands
 {

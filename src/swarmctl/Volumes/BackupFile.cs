@@ -56,7 +56,8 @@ internal sealed class BackupFile(Session s, string path)
             if (header.Volume == VolumeBackups.Streams != (request.Volume == VolumeBackups.Streams))
             {
                 string command = header.Volume == VolumeBackups.Streams ? "streams restore" : "volume restore";
-                throw new UserException($"{path} is a backup of {VolumeBackups.Subject(header.Volume)}; restore it with swarmctl {command}");
+                throw new UserException(
+                    $"{path} is a backup of {VolumeBackups.Subject(header.Volume)}; restore it with swarmctl {command}");
             }
             if (header.IsDump != request.Command.Length > 0)
             {

@@ -89,7 +89,8 @@ public sealed class Nodes_that_freeze_or_are_cut_off
         await Wait.Until("a longer pause would show", () => Stopwatch.GetElapsedTime(began) > 1.5 * MaxOutage);
 
         clients.StandardInput.Close();
-        Assert.InRange(double.Parse(await clients.StandardOutput.ReadToEndAsync(ct), CultureInfo.InvariantCulture), 0, MaxOutage.TotalSeconds);
+        Assert.InRange(
+            double.Parse(await clients.StandardOutput.ReadToEndAsync(ct), CultureInfo.InvariantCulture), 0, MaxOutage.TotalSeconds);
     }
 
     // Each partition gets a producer of its own that starts when the fault does. A frozen broker closes no connection, so

@@ -65,7 +65,8 @@ public sealed class Topics_with_backups
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    private static string RandomText(int bytes) => Convert.ToBase64String(System.Security.Cryptography.RandomNumberGenerator.GetBytes(bytes));
+    private static string RandomText(int bytes) =>
+        Convert.ToBase64String(System.Security.Cryptography.RandomNumberGenerator.GetBytes(bytes));
 
     private static Task<Said> KcatAsync(SkepCluster c, string? input, params string[] arguments) =>
         Shell.RunAsync("kcat", ["-b", Brokers.AllOf(c), "-q", "-t", "orders", .. arguments], input);

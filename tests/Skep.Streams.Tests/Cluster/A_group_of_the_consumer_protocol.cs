@@ -133,7 +133,8 @@ public sealed class A_group_of_the_consumer_protocol
     private static bool HasOneOwnerEach(List<AssignedConsumer> members) =>
         members.Sum(static member => member.Owned.Count) == members.SelectMany(static member => member.Owned).Distinct().Count();
 
-    private static void Settle(SimulatedCluster cluster, List<AssignedConsumer> members, int partitions, Predicate<AssignedConsumer>? each = null)
+    private static void Settle(
+        SimulatedCluster cluster, List<AssignedConsumer> members, int partitions, Predicate<AssignedConsumer>? each = null)
     {
         bool IsSettled() => members.Sum(static m => m.Owned.Count) == partitions && members.TrueForAll(each ?? (static _ => true));
         cluster.Until("all partitions have an owner", () => IsSettled() || !HasOneOwnerEach(members), seconds: 40);
@@ -174,7 +175,8 @@ public sealed class A_group_of_the_consumer_protocol
 
     private static void WithTopic(int seeds, Action<SimulatedCluster> test) => SimulatedCluster.ForSeeds(seeds, brokers: 3, cluster =>
     {
-        cluster.Managers.Propose(new() { Defaults = new() { Set = { ["group.consumer.session.timeout.ms"] = $"{AssignedConsumer.SessionMs}" } } });
+        cluster.Managers.Propose(
+            new() { Defaults = new() { Set = { ["group.consumer.session.timeout.ms"] = $"{AssignedConsumer.SessionMs}" } } });
         CreateTopic(cluster, "orders", partitions: 12);
         cluster.Scheduler.Run(1);
         test(cluster);

@@ -54,8 +54,9 @@ internal sealed class AssignedConsumer
             }
 
             (Epoch, _leaseEnd) = (response.MemberEpoch, sent + TimeSpan.FromMilliseconds(SessionMs));
-            HashSet<PartitionId>? assigned =
-                response.Assignment?.TopicPartitions.SelectMany(static t => t.Partitions.Select(i => new PartitionId(t.TopicId, i))).ToHashSet();
+            var assigned =
+                response.Assignment?.TopicPartitions.SelectMany(
+                    static t => t.Partitions.Select(i => new PartitionId(t.TopicId, i))).ToHashSet();
             await Task.Delay(assigned is null ? response.HeartbeatIntervalMs * TimeSpan.FromMilliseconds(1) : Busy(), Process.Time);
             _owned = assigned ?? _owned;
         }

@@ -28,7 +28,8 @@ internal static class Requests
 
     public static void DeleteBefore(this SimulatedClient client, string topic, long offset)
     {
-        var request = new DeleteRecordsRequest { TimeoutMs = 3_000, Topics = [new() { Name = topic, Partitions = [new() { Offset = offset }] }] };
+        var request =
+            new DeleteRecordsRequest { TimeoutMs = 3_000, Topics = [new() { Name = topic, Partitions = [new() { Offset = offset }] }] };
         Assert.Equal(0, client.Ask<DeleteRecordsResponse>(1, request)!.Topics[0].Partitions[0].ErrorCode);
     }
 

@@ -1,4 +1,6 @@
 using Skep.Kafka;
+using Skep.Streams.Clients;
+using Skep.Streams.Metadata;
 using Skep.Streams.Tests.Brokers;
 
 namespace Skep.Streams.Tests.Cluster;
@@ -47,7 +49,8 @@ public sealed class Responses_as_Kafka_gives_them
     {
         cluster.Create([1], ("cleanup.policy", "compact"));
         var builder = new RecordBatchBuilder();
-        Array.ForEach([true, false, true, false], hasKey => builder.Add(Batches.NowMs, hasKey ? new byte[1] : (ReadOnlyMemory<byte>?)null, new byte[1]));
+        ReadOnlyMemory<byte>?[] keys = [new byte[1], null, new byte[1], null];
+        Array.ForEach(keys, key => builder.Add(Batches.NowMs, key, new byte[1]));
 
         ProducedPartition refused = cluster.ClientOf(1).Produce(Topic, builder.Build()).Result();
 
@@ -59,10 +62,12 @@ public sealed class Responses_as_Kafka_gives_them
     public void All_brokers_name_the_same_coordinator_for_a_key() => SimulatedCluster.Run(seed: 0, brokers: 3, cluster =>
     {
         cluster.Scheduler.Run(1);
-        var request = new FindCoordinatorRequest { KeyType = 1, CoordinatorKeys = [.. Enumerable.Range(0, 30).Select(static i => $"id-{i}")] };
+        var request =
+            new FindCoordinatorRequest { KeyType = 1, CoordinatorKeys = [.. Enumerable.Range(0, 30).Select(static i => $"id-{i}")] };
 
         int[][] named = [.. Enumerable.Range(1, 3).Select(
-            broker => Array.ConvertAll(cluster.ClientOf(broker).Ask<FindCoordinatorResponse>(4, request)!.Coordinators, static c => c.NodeId))];
+            broker =>
+                Array.ConvertAll(cluster.ClientOf(broker).Ask<FindCoordinatorResponse>(4, request)!.Coordinators, static c => c.NodeId))];
 
         Assert.All(named, nodes => Assert.Equal(named[0], nodes));
         Assert.Equal([1, 2, 3], named[0].Distinct().Order());
@@ -78,6 +83,17 @@ public sealed class Responses_as_Kafka_gives_them
 
         Assert.Equal(error, new SimulatedProducer(cluster, "flink") { TimeoutMs = timeoutMs }.Do(static p => p.InitAsync()));
     });
+
+    // Java keeps the versions of a connection, but learns of features on any.
+    [Fact]
+    public void The_versions_of_a_request_stay_the_same_when_an_upgrade_is_finalized()
+    {
+        static HashSet<(short, short)> VersionsAt(int level) =>
+            [.. ServedApis.At(level).ApiKeys.Select(static a => (a.ApiKey, a.MaxVersion))];
+
+        Assert.Subset(VersionsAt(StreamsLevel.Fourth), VersionsAt(StreamsLevel.Third));
+        Assert.Empty(ServedApis.At(StreamsLevel.Third).FinalizedFeatures ?? []);
+    }
 
     private static void OnOneBroker(Action<SimulatedCluster> test) => SimulatedCluster.Run(seed: 0, brokers: 1, test);
 }

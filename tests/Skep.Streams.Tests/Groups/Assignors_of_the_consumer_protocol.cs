@@ -62,6 +62,7 @@ public sealed class Assignors_of_the_consumer_protocol
             subscriptions[random.Next(subscriptions.Length)],
             random.GetItems(topics, random.Next(10)).Select(topic => new PartitionId(topic, random.Next(12))).ToHashSet());
         Assignee[] members = [.. Enumerable.Range(0, random.Next(1, 9)).Select(_ => AnyMember())];
-        return (members, members.SelectMany(static member => member.Topics).Distinct().ToDictionary(static t => t, _ => random.Next(1, 12)));
+        return (members, members.SelectMany(static member => member.Topics).Distinct().ToDictionary(
+            static t => t, _ => random.Next(1, 12)));
     }
 }

@@ -79,7 +79,9 @@ internal static class UnreportedWrites
     }
 
     /// <summary>Whether a removed service could have kept a task's volumes is no longer known, so this errs towards keeping them.</summary>
-    /// <exception cref="Grpc.Core.RpcException">Nothing shows that the node has run the task. It then leaves them in its engine.</exception>
+    /// <exception cref="Grpc.Core.RpcException">
+    /// Nothing shows that the node has run the task. It then leaves them in its engine.
+    /// </exception>
     public static void KeepOfRemovedService(WriteTransaction tx, Node node, VolumeReport report, Timestamp now)
     {
         List<ImageVolume> unreported = [.. report.ImageVolumes.Where(static volume => volume is { IsWritten: true, WasReported: false })];

@@ -19,7 +19,7 @@ internal sealed partial class AssignedGroup
     public ConsumerGroupHeartbeatResponse Heartbeat(
         ConsumerGroupHeartbeatRequest request, GroupClient client, StreamsMetadata metadata, TimeSpan now)
     {
-        HashSet<PartitionId>? owned = request.TopicPartitions?
+        var owned = request.TopicPartitions?
             .SelectMany(static topic => topic.Partitions.Select(index => new PartitionId(topic.TopicId, index))).ToHashSet();
         bool joins = request.MemberEpoch == HeartbeatCheck.JoinEpoch;
         if ((joins ? WhyNotJoin(request) : WhyNotMember(request, owned)) is { } refusal)

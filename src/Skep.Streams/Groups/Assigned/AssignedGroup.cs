@@ -33,7 +33,8 @@ internal sealed partial class AssignedGroup(string id, int epoch) : IGroup
 
     /// <summary>The one that most members ask for.</summary>
     public string Assignor => _members.Values.Select(static m => m.State.Assignor).Where(static name => name.Length > 0)
-        .CountBy(static name => name).OrderByDescending(static votes => votes.Value).ThenBy(static votes => votes.Key, StringComparer.Ordinal)
+        .CountBy(static name => name).OrderByDescending(static votes => votes.Value)
+        .ThenBy(static votes => votes.Key, StringComparer.Ordinal)
         .FirstOrDefault().Key ?? Assignors.Uniform;
 
     public bool IsStable => _members.Count > 0 && !_needsAssignment

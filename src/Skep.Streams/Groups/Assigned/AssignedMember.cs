@@ -5,7 +5,9 @@ using Skep.V1;
 namespace Skep.Streams.Groups.Assigned;
 
 /// <summary>A member of an <see cref="AssignedGroup"/>.</summary>
-/// <param name="state">Its replicated state. The member keeps its partitions as sets, and writes them back in <see cref="ToState"/>.</param>
+/// <param name="state">
+/// Its replicated state. The member keeps its partitions as sets, and writes them back in <see cref="ToState"/>.
+/// </param>
 internal sealed class AssignedMember(AssignedMemberState state, TimeSpan now)
 {
     /// <summary>The epoch of a static member that has left, and keeps its partitions for its successor.</summary>
@@ -23,7 +25,9 @@ internal sealed class AssignedMember(AssignedMemberState state, TimeSpan now)
     /// <summary>The partitions that it was told to give up, and may still consume.</summary>
     public HashSet<PartitionId> Revoking { get; } = ToSet(state.Revoking);
 
-    /// <summary>The partitions that it should have. This is not stored: a new coordinator assigns again, starting from what is owned.</summary>
+    /// <summary>
+    /// The partitions that it should have. This is not stored: a new coordinator assigns again, starting from what is owned.
+    /// </summary>
     public HashSet<PartitionId> Target { get; set; } = ToSet(state.Assigned);
 
     /// <summary>The time of its last heartbeat.</summary>

@@ -75,7 +75,8 @@ internal static class Assignors
         foreach (Pool pool in pools)
         {
             var byLoad = new PriorityQueue<int, (int, int)>(pool.Members.Select(i => (i, (assigned[i].Count, i))));
-            IEnumerable<PartitionId> all = pool.Topics.SelectMany(t => Enumerable.Range(0, partitions[t]).Select(i => new PartitionId(t, i)));
+            IEnumerable<PartitionId> all =
+                pool.Topics.SelectMany(t => Enumerable.Range(0, partitions[t]).Select(i => new PartitionId(t, i)));
             foreach (PartitionId free in all.Where(partition => !taken.Contains(partition)))
             {
                 int lightest = byLoad.Dequeue();

@@ -20,7 +20,8 @@ internal static class HeartbeatCheck
 
         if (request.ServerAssignor is not (null or Assignors.Uniform or Assignors.Range))
         {
-            return Error(KafkaError.UnsupportedAssignor, $"unknown group.remote.assignor: expected {Assignors.Uniform} or {Assignors.Range}");
+            return Error(
+                KafkaError.UnsupportedAssignor, $"unknown group.remote.assignor: expected {Assignors.Uniform} or {Assignors.Range}");
         }
 
         return request.SubscribedTopicRegex is { Length: > 0 } pattern && TopicPattern.Parse(pattern) is null

@@ -28,7 +28,8 @@ internal sealed class Subscriptions
             return true;
         }
 
-        return !ReferenceEquals(before.Topics, now.Topics) && Partitions.Any(known => now.Find(known.Key)?.Partitions.Length != known.Value);
+        return !ReferenceEquals(before.Topics, now.Topics)
+            && Partitions.Any(known => now.Find(known.Key)?.Partitions.Length != known.Value);
     }
 
     /// <summary>The topics of each member. Members with the same subscription share a set.</summary>

@@ -57,7 +57,7 @@ public sealed class A_bound_directory : AgentCluster
     [InlineData("responds", "has newer files on {0} than on {1}.*skep.bind-node={0}")]
     [InlineData("has a stopped engine", "{0} may have newer data. Start that node and its engine")]
     [InlineData("cannot be asked", "{0} cannot be asked for newer data.*skep.bind-node=NODE_ID")]
-    public Task A_cluster_that_is_restored_from_before_its_move_does_not_return_to_the_old_copy(string newNode, string advice) => RunAsync(() =>
+    public Task A_cluster_restored_from_before_its_move_does_not_return_to_the_old_copy(string newNode, string advice) => RunAsync(() =>
     {
         Deploy(_file.WithBind);
         string home = NodeOfTask("uploads"), target = Nodes.First(node => node != home);

@@ -49,7 +49,8 @@ public sealed class A_backup_of_topics
         cluster.Until("the backup has the first topic", () => output.Length > 0);
 
         WriteKeys(cluster, value: 2);
-        cluster.Until("the first values are gone", () => cluster[1].Broker!.Data.Get(cluster.Partitions[1].Id).Compaction.CleanBefore >= 20, 60);
+        cluster.Until(
+            "the first values are gone", () => cluster[1].Broker!.Data.Get(cluster.Partitions[1].Id).Compaction.CleanBefore >= 20, 60);
         output.Resume();
 
         Assert.Contains("compacted during the backup", Assert.Single(cluster.Finish(backup)), StringComparison.Ordinal);
@@ -100,8 +101,10 @@ public sealed class A_backup_of_topics
         cluster.Scheduler.Run(2);
         cluster.Create([1, 2, 3], ("segment.bytes", "1048576"), ("max.message.bytes", "5000000"));
         int[] sizes = [10, 1_200_000, 10, 600_000, 10];
-        Array.ForEach(sizes, size => Assert.Equal(0, cluster.ClientOf(1).Produce("topic1", Batches.Of(new string('x', size))).Result().ErrorCode));
-        void LosePowerSoon() => cluster.Scheduler.After(cluster.Scheduler.Between(0, 60), null, cluster[1 + cluster.Random.Next(3)].LosePower);
+        Array.ForEach(
+            sizes, size => Assert.Equal(0, cluster.ClientOf(1).Produce("topic1", Batches.Of(new string('x', size))).Result().ErrorCode));
+        void LosePowerSoon() =>
+            cluster.Scheduler.After(cluster.Scheduler.Between(0, 60), null, cluster[1 + cluster.Random.Next(3)].LosePower);
 
         LosePowerSoon();
         byte[] backup = cluster.BackUp();

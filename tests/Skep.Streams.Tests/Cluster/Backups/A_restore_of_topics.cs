@@ -27,7 +27,8 @@ public sealed class A_restore_of_topics
             cluster.Managers.Propose(new() { Defaults = new() { Set = { ["log.retention.bytes"] = "1" } } });
             cluster.Scheduler.Run(1);
 
-            Assert.Contains("got fewer replicas", Assert.Single(cluster.Restore(backup, new() { Topics = { Topic } })), StringComparison.Ordinal);
+            Assert.Contains(
+                "got fewer replicas", Assert.Single(cluster.Restore(backup, new() { Topics = { Topic } })), StringComparison.Ordinal);
 
             Assert.Equal([Topic], cluster.Managers.Metadata.Names.Keys);
             Assert.Equal(records, cluster.RecordsOf(Topic, start: 2));
@@ -63,7 +64,8 @@ public sealed class A_restore_of_topics
         long lost = cluster.ClientOf(1).Produce(Topic, Batches.Of("lost", "tail")).Result().BaseOffset;
         cluster[2].Kill();
         cluster[1].Kill();
-        cluster.Managers.Propose(new() { Settings = new() { Topic = Wire.Bytes(partition.Id.Topic), Set = { ["min.insync.replicas"] = "1" } } });
+        cluster.Managers.Propose(
+            new() { Settings = new() { Topic = Wire.Bytes(partition.Id.Topic), Set = { ["min.insync.replicas"] = "1" } } });
         cluster[3].Start();
         cluster.Scheduler.Run(8);
 
@@ -103,7 +105,8 @@ public sealed class A_restore_of_topics
         cluster.Restore(backup, new() { Replace = true });
         cluster.Restore(backup, new() { Prefix = "copy-" });
 
-        IEnumerable<short> errors = cluster.Managers.Metadata.Names.Keys.Select(name => cluster.ClientOf(name).Fetch(name, 0).Result().ErrorCode);
+        IEnumerable<short> errors =
+            cluster.Managers.Metadata.Names.Keys.Select(name => cluster.ClientOf(name).Fetch(name, 0).Result().ErrorCode);
         Assert.Equal(Enumerable.Repeat(KafkaError.TopicAuthorizationFailed, 3), errors);
     });
 

@@ -11,9 +11,7 @@ internal static class StreamsRequests
     private const int MaxSelectionBytes = 256 * 1024;
 
     /// <summary>A leader of an earlier release would take the operation for one on a volume.</summary>
-    public static string? WhyTooEarly(IStoreView view) => FinalizedRelease.Has(view, Feature.StreamsLevel4)
-        ? null
-        : $"backups of topics need Skep 0.4 on all managers and brokers, and {FinalizedRelease.Command}";
+    public static string? WhyTooEarly(IStoreView view) => FinalizedRelease.WhyNot(view, Feature.StreamsLevel4, "a backup of topics");
 
     public static void CheckRelease(IStoreView view)
     {

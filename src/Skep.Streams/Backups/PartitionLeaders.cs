@@ -25,6 +25,11 @@ internal sealed class PartitionLeaders(StreamsService streams, TimeProvider time
         {
             ct.ThrowIfCancellationRequested();
             Topic topic = streams.Metadata.Find(partition.Topic) ?? throw new TopicDeletedException();
+            if (request.Append is not null && topic.Partitions[partition.Index].Replicas.FirstOrDefault(IsLow) is not 0 and var full)
+            {
+                throw new IOException($"broker {full} has too little free space; add some, or restore fewer topics");
+            }
+
             CopiedRecords? response = await streams.CopyAsync(topic.Partitions[partition.Index].Leader, request, ct);
             if (response?.Error == KafkaError.OffsetOutOfRange || (response?.Error == 0 && isDone?.Invoke(response) != false))
             {
@@ -32,7 +37,7 @@ internal sealed class PartitionLeaders(StreamsService streams, TimeProvider time
             }
 
             string name = $"partition {topic.Name}-{partition.Index}";
-            if (response?.Error == KafkaError.InvalidRecord)
+            if (response?.Error == KafkaError.InvalidRecord || (response?.Error == KafkaError.StorageError && request.Append is not null))
             {
                 throw new IOException($"{name}: {response.Message}");
             }
@@ -43,6 +48,9 @@ internal sealed class PartitionLeaders(StreamsService streams, TimeProvider time
             }
         }
     }
+
+    // A full disk would stop the writes to all other topics.
+    private bool IsLow(int broker) => streams.Mover.CapacityOf(broker)?.IsLow == true;
 
     private static string ReasonOf(CopiedRecords? response) => response switch
     {

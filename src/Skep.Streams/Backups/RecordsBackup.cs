@@ -29,7 +29,8 @@ internal sealed class RecordsBackup(StreamsService streams, TimeProvider time, S
     public async Task<List<string>> WriteAsync(StreamsSelection selection, CancellationToken ct)
     {
         StreamsMetadata metadata = streams.Metadata;
-        IEnumerable<string> visible = metadata.Names.Keys.Where(static name => !RestoreRules.IsStaged(name));
+        IEnumerable<string> visible = metadata.Names.Keys
+            .Where(name => !RestoreRules.IsStaged(name) && (!metadata.Find(name)!.IsReplaced || selection.Topics.Contains(name)));
         List<string> names = TopicSelection.Among(visible, selection, "the cluster");
         List<Topic> topics = names.ConvertAll(name => metadata.Find(name)!);
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using Skep.Kafka;
-using Skep.Kafka.Client;
 using Skep.Streams.Brokers;
 using Skep.Streams.Storage;
 
@@ -12,7 +11,7 @@ namespace Skep.Streams.Clients;
 /// </summary>
 internal static class EmptyBatches
 {
-    // That of kafka-go's Reader, which delivers markers as records, and handles a single empty batch. No other current client uses it.
+    // That of kafka-go's Reader, which delivers a marker as a record, and returns to offset 1 after an empty batch.
     private const short VersionOfKafkaGo = 10;
 
     // No producer has this id.
@@ -21,7 +20,7 @@ internal static class EmptyBatches
     /// <summary>
     /// Removes them, in the same buffer. If nothing else remains, a transaction marker at their last offset takes the consumer past them.
     /// </summary>
-    public static Records Omit(Records read, short fetchVersion)
+    public static Records Omit(Records read, long fetchOffset, short fetchVersion)
     {
         if (read.Buffer is not { } buffer)
         {
@@ -47,9 +46,15 @@ internal static class EmptyBatches
             return read with { Length = kept };
         }
 
-        byte[] marker = fetchVersion == VersionOfKafkaGo ? CommittedBatches.Empty(lastOffset, 0) : Filler.ToBatch(timestamp: 0);
-        RecordBatch.SetPlace(marker, lastOffset, leaderEpoch);
         ArrayPool<byte>.Shared.Return(buffer);
+        if (fetchVersion == VersionOfKafkaGo && !read.HasMore)
+        {
+            // For this client, the log ends where it is.
+            return read with { Buffer = null, Length = 0, HighWatermark = fetchOffset, LastStable = fetchOffset };
+        }
+
+        byte[] marker = Filler.ToBatch(timestamp: 0);
+        RecordBatch.SetPlace(marker, lastOffset, leaderEpoch);
         buffer = ArrayPool<byte>.Shared.Rent(marker.Length);
         marker.CopyTo(buffer, 0);
         return read with { Buffer = buffer, Length = marker.Length };

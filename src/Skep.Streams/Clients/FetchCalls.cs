@@ -173,7 +173,7 @@ internal sealed class FetchCalls(LocalBroker broker)
             {
                 Records read = replica.ReadCommitted(
                     partition.FetchOffset, maxBytes, partition.CurrentLeaderEpoch, isFirst, mayBeDeposed, IsStableOnly);
-                Records = EmptyBatches.Omit(read, Version);
+                Records = EmptyBatches.Omit(read, partition.FetchOffset, Version);
             }
         }
 

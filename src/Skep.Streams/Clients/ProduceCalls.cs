@@ -44,6 +44,12 @@ internal sealed class ProduceCalls(LocalBroker broker)
                     part.Complete(known is null && pending.Version >= FirstVersionWithIds ? KafkaError.UnknownTopicId
                         : KafkaError.UnknownTopicOrPartition);
                 }
+                else if (known.IsReplaced)
+                {
+                    // A running producer still has its id, and looks its topic's name up again after this error.
+                    short error = pending.Version >= FirstVersionWithIds ? KafkaError.UnknownTopicId : KafkaError.InvalidTopic;
+                    part.Complete(error, "a restore has replaced this topic, so it is read-only");
+                }
                 else if (broker.Metadata.Mirrors.WriteRefusal(known) is { } readOnly)
                 {
                     // Clients retry after this error, so a producer that moves just before the promotion loses nothing.

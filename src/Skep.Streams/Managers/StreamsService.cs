@@ -285,7 +285,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     {
         { Quotas.ByEntity.IsEmpty: false } => "quotas",
         { Defaults: var defaults } when defaults.Given.Keys.FirstOrDefault(ClusterDefaults.NeedsFourthLevel) is { } name => name,
-        { Topics: var topics } when topics.Values.Any(static t => RestoreRules.IsStaged(t.Name)) => "a restore of topics",
+        { Topics: var topics } when topics.Values.Any(static t => t.IsReplaced || RestoreRules.IsStaged(t.Name)) => "restored topics",
         { Topics: var topics } when topics.Values.Any(static t => t.Partitions.Any(static p => p.MinNextOffset > 0)) => "skipped offsets",
         { Mirrors: var mirrors } when mirrors.ByName.Values.Any(static m => m.Spec.Source.AllowsPlainWithoutTls) => "--sasl-plain-insecure",
         _ when Groups.Stored.Values.Any(static group => group.State?.AssignedMembers.Count > 0) => "group.protocol=consumer",

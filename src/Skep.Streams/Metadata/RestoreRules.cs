@@ -26,7 +26,7 @@ internal static class RestoreRules
             int epochs = 1;
             if (now.Find(activated.Topic.Name) is { } replaced)
             {
-                changes.Records.Add((replaced with { Name = activated.ReplacedName }).ToRecord());
+                changes.Records.Add((replaced with { Name = activated.ReplacedName, IsReplaced = true }).ToRecord());
                 CopyDenials(now.Access, replaced.Name, activated.ReplacedName, changes);
                 RaiseEpochs(replaced, by: 1, minNextOffset: 0, changes);
                 epochs += replaced.Partitions.Max(static state => state.LeaderEpoch) + 1;

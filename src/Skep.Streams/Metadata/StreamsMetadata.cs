@@ -101,7 +101,8 @@ internal sealed record StreamsMetadata
                         names.Remove(known.Name);
                     }
 
-                    topics[id] = new Topic(id, record.Topic.Name, settings, known?.Partitions ?? []);
+                    topics[id] =
+                        new Topic(id, record.Topic.Name, settings, known?.Partitions ?? []) { IsReplaced = record.Topic.IsReplaced };
                     names[record.Topic.Name] = id;
                     break;
                 case StreamsRecord.RecordOneofCase.Partition:

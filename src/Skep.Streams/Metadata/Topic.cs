@@ -14,9 +14,12 @@ internal sealed record Topic(Guid Id, string Name, TopicSettings Settings, Immut
     /// <summary>More would make one entry of the managers' log too long.</summary>
     public const int MaxPartitions = 10_000;
 
+    /// <summary>Whether a restore has given its name to another topic. It then takes no writes.</summary>
+    public bool IsReplaced { get; init; }
+
     public StreamsRecord ToRecord()
     {
-        var info = new TopicInfo { Id = Wire.Bytes(Id), Name = Name };
+        var info = new TopicInfo { Id = Wire.Bytes(Id), Name = Name, IsReplaced = IsReplaced };
         foreach ((string name, string value) in Settings.Given)
         {
             info.Settings.Add(name, value);

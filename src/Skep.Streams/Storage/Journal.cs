@@ -60,7 +60,7 @@ internal sealed class Journal : IDisposable
             bool hasSynced = log.SyncedItselfIn == round.Number;
 
             // One more sync costs less than writing a medium batch twice, but one for each of many logs does not.
-            int largeBytes = round.Files.Count < MaxFilesWithMediumWrites ? _sizes.LargeBytes / 4 : _sizes.LargeBytes;
+            int largeBytes = round.Files.Count < MaxFilesWithMediumWrites ? _sizes.MediumBytes : _sizes.LargeBytes;
             if (syncsFile || hasSynced || data.Length > largeBytes || round.Length + data.Length > _sizes.MaxRoundBytes)
             {
                 if (round.Files.Add(file) || !hasSynced)

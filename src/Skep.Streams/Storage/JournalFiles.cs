@@ -11,6 +11,9 @@ internal sealed record JournalSizes(int FileBytes, int LargeBytes = 256 * 1024)
     /// <summary>The size of the first two files.</summary>
     public int FirstFileBytes => FileBytes / 4;
 
+    /// <summary>Takes the place of <see cref="LargeBytes"/> for the first few logs of a round.</summary>
+    public int MediumBytes => Math.Min(LargeBytes, 64 * 1024);
+
     /// <summary>The most data in one block.</summary>
     public int MaxRoundBytes => FileBytes / 8;
 

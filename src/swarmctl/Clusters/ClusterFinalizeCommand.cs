@@ -10,7 +10,7 @@ namespace Swarmctl.Clusters;
 internal static class ClusterFinalizeCommand
 {
     public const string Hint =
-        "The upgrade is not finalized, so features that earlier releases would ignore are off. "
+        "The upgrade is not finalized, or not since a restore, so features that earlier releases would ignore may be off. "
         + "If you will not downgrade, run swarmctl cluster finalize-upgrade";
 
     public static Command Make() => CommandFactory.Make(

@@ -209,10 +209,8 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         for (ReadOnlySpan<byte> bytes = read.Buffer.AsSpan(0, read.Length); !bytes.IsEmpty;)
         {
             Assert.True(RecordBatch.TryRead(bytes, out RecordBatch batch) && batch.IsIntact, $"{id} serves a corrupt batch at {offset}");
-            for (long skipped = offset; skipped < (batch.Count == 0 ? batch.LastOffset + 1 : batch.BaseOffset) && skipped < End; skipped++)
-            {
-                Assert.False(_known.ContainsKey(skipped), $"{id} skips offset {skipped}");
-            }
+            (long from, long to) = (offset, batch.Count == 0 ? batch.LastOffset + 1 : batch.BaseOffset);
+            Assert.False(to > from && _known.Keys.Any(known => known >= from && known < to), $"{id} skips a record from {from} to {to}");
 
             Learn(batch, batch.BaseOffset);
             offset = batch.LastOffset + 1;

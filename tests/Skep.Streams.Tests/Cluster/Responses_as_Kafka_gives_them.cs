@@ -30,6 +30,22 @@ public sealed class Responses_as_Kafka_gives_them
         }
     });
 
+    [Fact]
+    public void The_Reader_of_kafka_go_gets_neither_a_marker_nor_an_empty_batch_for_removed_offsets() => OnOneBroker(cluster =>
+    {
+        var keyed = new KeyedPartition(cluster, [1]);
+        keyed.Work(30);
+        keyed.DeleteAllKeys();
+        keyed.CheckAllReplicas();
+        long last = keyed.LogAt(1).End.Offset - 1;
+        var wanted = new FetchTopic { Name = Topic, Partitions = [new() { FetchOffset = last, CurrentLeaderEpoch = -1, MaxBytes = 1000 }] };
+
+        FetchedPartition fetched =
+            cluster.ClientOf(1).Ask<FetchResponse>(10, new FetchRequest { MaxBytes = 1000, Topics = [wanted] })!.Result();
+
+        Assert.Equal((0, last), (fetched.Records.GetValueOrDefault().Length, fetched.HighWatermark));
+    });
+
     [Theory]
     [InlineData("300", 1 << 20)]
     [InlineData("1048576", 500)]

@@ -57,6 +57,29 @@ public sealed class A_restore_of_topics
     });
 
     [Fact]
+    public void Sends_a_running_producer_away_from_the_replaced_topic() => WithRecords(cluster =>
+    {
+        cluster.Restore(cluster.BackUp(), new() { Replace = true });
+
+        var byId = new ProduceTopic { TopicId = cluster.Partitions[0].Id.Topic, Partitions = [new() { Records = Batches.Of("late") }] };
+        ProduceResponse? response = cluster.ClientOf(1).Ask<ProduceResponse>(13, new ProduceRequest { Acks = -1, Topics = [byId] });
+
+        Assert.Equal(KafkaError.UnknownTopicId, response.Result().ErrorCode);
+    });
+
+    [Fact]
+    public void Stops_before_it_fills_a_disk() => WithRecords(cluster =>
+    {
+        byte[] backup = cluster.BackUp();
+        cluster[2].Disk.BallastBytes = cluster[2].Disk.Capacity.FreeBytes - cluster[2].Disk.Capacity.MarginBytes - 30_000;
+        cluster.Scheduler.Run(15);
+
+        IOException failure = Assert.Throws<IOException>(() => cluster.Restore(backup, new() { Prefix = "copy-" }));
+
+        Assert.StartsWith("broker 2 has too little free space", failure.Message);
+    });
+
+    [Fact]
     public void Is_like_an_unclean_election_in_that_lost_offsets_are_not_used_again() => WithRecords(cluster =>
     {
         ModelPartition partition = cluster.Partitions[0];

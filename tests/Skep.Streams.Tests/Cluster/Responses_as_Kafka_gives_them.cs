@@ -100,6 +100,43 @@ public sealed class Responses_as_Kafka_gives_them
         Assert.Equal(error, new SimulatedProducer(cluster, "flink") { TimeoutMs = timeoutMs }.Do(static p => p.InitAsync()));
     });
 
+    [Fact]
+    public void A_cluster_without_users_authorizes_all_operations_and_has_no_ACLs_to_show() => OnOneBroker(cluster =>
+    {
+        const int AllOfATopic = 0b1101_1111_1000;
+        cluster.Create([1]);
+        SimulatedClient client = cluster.ClientOf(1);
+
+        MetadataResponse metadata = client.Ask<MetadataResponse>(12, new MetadataRequest { IncludeTopicAuthorizedOperations = true })!;
+
+        Assert.Equal(AllOfATopic, metadata.Topics[0].AuthorizedOperations);
+        Assert.Equal(KafkaError.SecurityDisabled, client.Ask<DescribeAclsResponse>(3, new DescribeAclsRequest())!.ErrorCode);
+    });
+
+    [Theory]
+    [InlineData(" ", 0, null, null, KafkaError.InvalidRequest)]
+    [InlineData("billing", -2, null, null, KafkaError.InvalidRequest)]
+    [InlineData("billing", -3, null, null, KafkaError.InvalidRequest)]
+    [InlineData("billing", 0, "sticky", null, KafkaError.UnsupportedAssignor)]
+    [InlineData("billing", 0, null, "shop-(", KafkaError.InvalidRegularExpression)]
+    [InlineData("billing", 0, "range", "shop-.*", 0)]
+    public void A_heartbeat_is_checked(string group, int epoch, string? assignor, string? pattern, short error) => OnOneBroker(cluster =>
+    {
+        var request = new ConsumerGroupHeartbeatRequest
+        {
+            GroupId = group,
+            MemberId = "a",
+            MemberEpoch = epoch,
+            RebalanceTimeoutMs = 1_000,
+            SubscribedTopicNames = [],
+            SubscribedTopicRegex = pattern,
+            ServerAssignor = assignor,
+            TopicPartitions = [],
+        };
+
+        Assert.Equal(error, cluster.ClientOf(1).Ask<ConsumerGroupHeartbeatResponse>(1, request)!.ErrorCode);
+    });
+
     // Java keeps the versions of a connection, but learns of features on any.
     [Fact]
     public void The_versions_of_a_request_stay_the_same_when_an_upgrade_is_finalized()

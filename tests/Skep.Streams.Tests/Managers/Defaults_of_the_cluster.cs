@@ -25,6 +25,21 @@ public sealed class Defaults_of_the_cluster
     }
 
     [Fact]
+    public async Task Include_those_for_durability_and_compaction_in_any_spelling_that_Kafka_takes()
+    {
+        _managers.Rules.Do(new StreamsCommand { SetLevel = StreamsLevel.Fourth });
+        await _managers.CreateAsync("a");
+
+        await SetAsync("min.insync.replicas", "3");
+        await SetAsync("log.cleanup.policy", "compact");
+        await SetAsync("log.message.timestamp.type", "LogAppendTime");
+        await SetAsync("unclean.leader.election.enable", "False");
+
+        TopicSettings settings = SettingsOf("a");
+        Assert.Equal((3, 1, false, true), (settings.MinInSync(3), settings.MinInSync(1), settings.Deletes, settings.HasBrokerTimes));
+    }
+
+    [Fact]
     public async Task Hold_at_once_for_every_topic_without_a_value_of_its_own()
     {
         await _managers.CreateAsync("follows");

@@ -22,6 +22,8 @@ public sealed class Settings_of_a_topic
 
     [Theory]
     [InlineData("retention.ms", "-1")]
+    [InlineData("retention.bytes", "-2")]
+    [InlineData("cleanup.policy", "")]
     [InlineData("min.insync.replicas", "2")]
     [InlineData("segment.bytes", "1048576")]
     [InlineData("compression.type", "zstd")]

@@ -42,16 +42,15 @@ public sealed class KafkaClient(Func<CancellationToken, Task<KafkaClientOptions>
     public async Task<TResponse> SendAsync<TResponse>(IKafkaStructure request, short version, CancellationToken ct)
         where TResponse : IKafkaMessage<TResponse>
     {
-        _bootstrap ??= await BootstrapAsync(ct);
+        bool mayRepeat = _bootstrap is not null && request is MetadataRequest or ApiVersionsRequest or DescribeTopicPartitionsRequest;
         try
         {
-            return await _bootstrap.SendAsync<TResponse>(request, version, ct);
+            return await SendOnceAsync<TResponse>(request, version, ct);
         }
-        catch (IOException)
+        catch (IOException) when (mayRepeat)
         {
-            _bootstrap.Dispose();
-            _bootstrap = null;
-            throw;
+            // A broker that is cut off from the others closes the connection after it has sent metadata.
+            return await SendOnceAsync<TResponse>(request, version, ct);
         }
     }
 
@@ -141,6 +140,22 @@ public sealed class KafkaClient(Func<CancellationToken, Task<KafkaClientOptions>
         foreach (BrokerConnection broker in _brokers.Values)
         {
             broker.Dispose();
+        }
+    }
+
+    private async Task<TResponse> SendOnceAsync<TResponse>(IKafkaStructure request, short version, CancellationToken ct)
+        where TResponse : IKafkaMessage<TResponse>
+    {
+        _bootstrap ??= await BootstrapAsync(ct);
+        try
+        {
+            return await _bootstrap.SendAsync<TResponse>(request, version, ct);
+        }
+        catch (IOException)
+        {
+            _bootstrap.Dispose();
+            _bootstrap = null;
+            throw;
         }
     }
 

@@ -46,7 +46,7 @@ public sealed class A_pipeline_that_passes_records_on
         await Brokers.ProduceAsync(c, "links", ["without a key"]);
         await Wait.Until(
             "the task has failed",
-            async () => (await c.OkAsync("service", "logs", "pipeline-copy")).Contains("refuses its record", StringComparison.Ordinal));
+            async () => (await c.CtlAsync("service", "logs", "pipeline-copy")).Errors.Contains("refuses its", StringComparison.Ordinal));
         await Brokers.OkAsync(c, "config", "copies", "cleanup.policy=delete");
 
         await Wait.Until("the record arrives", async () => await Brokers.ConsumeAsync(c, "copies") is ["without a key"], c.LogsAsync);

@@ -11,6 +11,7 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
     private readonly EventCounter _events = services.Events.Watch(taskId);
     private volatile Inspection? _seen;
     private volatile string? _containerId;
+    private volatile int _gapsBeforeExit = services.Events.Gaps;
 
     /// <summary>The check that first made the container unhealthy. Checks while it is stopped fail for other reasons.</summary>
     public FailedHealthCheck? FailedCheck { get; private set; }
@@ -18,10 +19,13 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
     /// <summary>Whether this run of the daemon has seen the container running.</summary>
     public bool HasSeenRunning => _containerId is not null;
 
+    /// <summary>Whether the stream of events has broken since the container was last seen before its exit.</summary>
+    public bool MayHaveMissedRestart => services.Events.Gaps != _gapsBeforeExit;
+
     /// <summary>Queries the engine for the container's state.</summary>
     public async Task<Inspection> InspectAsync(CancellationToken ct)
     {
-        int events = _events.Count;
+        (int events, int gaps) = (_events.Count, services.Events.Gaps);
         ContainerInspectResponse? container = null;
         try
         {
@@ -41,6 +45,11 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
 
         FailedCheck ??= FailedHealthCheck.Of(container);
         var inspection = new Inspection(container, events);
+        if (!inspection.HasEnded)
+        {
+            _gapsBeforeExit = gaps;
+        }
+
         _seen = inspection;
         return inspection;
     }

@@ -362,6 +362,11 @@ internal sealed class DockerController : IController, IReachableController, IExe
 
     private async Task<bool> WasStoppedByRequestAsync(ContainerInspectResponse container, CancellationToken ct)
     {
+        if (_task.ServiceId.Length > 0 && _run is null && _watch.MayHaveMissedRestart)
+        {
+            // An engine can restart so quickly that no request to it fails.
+            return await ContainerExit.WasStoppedAsync(container, GraceOf(_task), wasWatched: false, _services, ct);
+        }
         if (_task.JobIteration is not null && _run is null)
         {
             // A job must not run twice merely because the engine has forgotten its exit.

@@ -27,6 +27,7 @@ internal sealed class EngineEvents : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _gate = new();
     private Task? _running;
+    private int _gaps;
 
     /// <summary>Creates the object; the stream is opened for the first watched container.</summary>
     public EngineEvents(EngineClient engine, string stateDirectory, TimeProvider time, ILogger logger)
@@ -42,14 +43,17 @@ internal sealed class EngineEvents : IAsyncDisposable
 
     public bool IsWatching => !_counters.IsEmpty;
 
+    /// <summary>Changes when the stream of container events breaks, and when it is open again: the engine may have restarted.</summary>
+    public int Gaps => Volatile.Read(ref _gaps);
+
     /// <summary>The signal for a task's container.</summary>
     public EventCounter Watch(string taskId)
     {
         lock (_gate)
         {
             _running ??= Task.WhenAll(
-                Task.Run(() => RunAsync(_path, CountForAll, Take)),
-                Task.Run(() => RunAsync(NetworksPath, static () => { }, TakeOfNetwork)));
+                Task.Run(() => RunAsync(_path, CountForAll, Take, gap: () => Interlocked.Increment(ref _gaps))),
+                Task.Run(() => RunAsync(NetworksPath, static () => { }, TakeOfNetwork, gap: static () => { })));
         }
 
         return _counters.GetOrAdd(taskId, _ => new EventCounter());
@@ -84,15 +88,20 @@ internal sealed class EngineEvents : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private async Task RunAsync(string path, Action opened, Action<string> take)
+    private async Task RunAsync(string path, Action opened, Action<string> take, Action gap)
     {
         TimeSpan delay = FirstDelay;
-        while (!_stopping.IsCancellationRequested)
+        for (bool isFirst = true; !_stopping.IsCancellationRequested; isFirst = false)
         {
             try
             {
                 using HttpResponseMessage response = await _engine.StreamAsync(path, _stopping.Token);
                 delay = FirstDelay;
+                if (!isFirst)
+                {
+                    gap();
+                }
+
                 opened();
                 await ReadAsync(response, take);
             }
@@ -105,6 +114,7 @@ internal sealed class EngineEvents : IAsyncDisposable
                 return;
             }
 
+            gap();
             try
             {
                 await Task.Delay(delay, _time, _stopping.Token);

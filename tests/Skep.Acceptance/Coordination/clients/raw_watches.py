@@ -179,7 +179,8 @@ def lives(run):
         c.ask(DELETE, string(root + "/child") + i32(-1))
         c.ask(DELETE, string(root) + i32(-1))
         w.catch_up(run.barrier)
-        run.say("a recursive watch above what may not be read", seen(w))
+        # The nodes with a TTL that earlier cases left below run.root expire at any time.
+        run.say("a recursive watch above what may not be read", [(t, s, p) for t, s, p in seen(w) if p.startswith(root)])
         w.ask(REMOVE_WATCHES, string(run.root) + i32(3))
         c.ask(CREATE, create(root))
         w.catch_up(run.barrier)

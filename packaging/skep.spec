@@ -6,7 +6,7 @@ Summary: Container orchestrator compatible with Docker Swarm
 License: Apache-2.0
 AutoReqProv: no
 Requires: glibc >= 2.34, libssl.so.3()(64bit)
-Recommends: ca-certificates, kmod, nftables >= 0.9.8, openssh-clients, restic >= 0.14, tzdata, util-linux
+Recommends: ca-certificates, kmod, nftables >= 0.9.8, openssh-clients, restic >= 0.14, tzdata, util-linux, wireguard-tools
 
 # The binaries are stripped already, and may be for another architecture.
 %global __os_install_post %{nil}

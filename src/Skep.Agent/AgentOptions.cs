@@ -53,6 +53,9 @@ public sealed class AgentOptions
     /// <summary>Skep's own ports, which a published port never captures, and the flag or purpose of each.</summary>
     public IReadOnlyDictionary<PortKey, string> OwnPorts { get; init; } = new Dictionary<PortKey, string>();
 
+    /// <summary>The UDP port of WireGuard.</summary>
+    public int WireGuardPort { get; init; } = DataPath.DefaultWireGuardPort;
+
     /// <summary>Called with all published ports in the endpoint table and their nodes, when they change.</summary>
     public Action<IReadOnlyList<EdgePort>>? OnPorts { get; init; }
 

@@ -75,6 +75,8 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
                         Directory = options.Directory,
                         NodeId = options.NodeId,
                         OwnPorts = options.OwnPorts,
+                        WireGuardPort = options.WireGuardPort,
+                        OnLabelsChanged = RefreshDescription,
                         OnProblems = _health.SetNetwork,
                         OnPorts = options.OnPorts,
                         Time = options.Time,

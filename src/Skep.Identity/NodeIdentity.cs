@@ -31,6 +31,9 @@ public sealed class NodeIdentity
     /// <summary>The certificates between this one and the root, which are sent with it.</summary>
     public X509Certificate2Collection Intermediates { get; }
 
+    /// <summary>The same as PEM.</summary>
+    public byte[] IntermediatesPem => [.. Intermediates.SelectMany(Pem.Encode)];
+
     /// <summary>The certificate and the intermediates as they were received.</summary>
     public byte[] CertificatePem { get; }
 

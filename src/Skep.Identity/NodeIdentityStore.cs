@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Skep.Identity.Certificates;
 using Skep.Identity.Files;
 using Skep.Identity.Keys;
@@ -19,8 +21,17 @@ public static class NodeIdentityStore
     public static void SaveRoot(StateDirectory state, RootCa root)
     {
         state.Create();
+        if (File.Exists(state.RootCertificate) && File.ReadAllBytes(state.RootCertificate) is var former && !former.SequenceEqual(root.BundlePem))
+        {
+            IEnumerable<string> digests = FormerRoots(state).Append(Convert.ToHexStringLower(SHA256.HashData(former))).Distinct();
+            WholeFile.Write(state.FormerRoots, Encoding.ASCII.GetBytes(string.Join('\n', digests)), WholeFile.Public);
+        }
+
         WholeFile.Write(state.RootCertificate, root.BundlePem, WholeFile.Public);
     }
+
+    /// <summary>Whether a digest, as in a join token, is that of a root CA that this node has trusted before a rotation.</summary>
+    public static bool WasRoot(StateDirectory state, ReadOnlySpan<byte> digest) => FormerRoots(state).Contains(Convert.ToHexStringLower(digest));
 
     /// <summary>Loads the identity; null if the node has none yet.</summary>
     /// <param name="keys">The key file, with the unlock key if there is one.</param>
@@ -38,4 +49,6 @@ public static class NodeIdentityStore
         NodeKey key = keys.Read();
         return NodeIdentity.Create(keys.ReadCertificate(), key.PrivateKeyPem, root, now, allowExpired);
     }
+
+    private static string[] FormerRoots(StateDirectory state) => File.Exists(state.FormerRoots) ? File.ReadAllLines(state.FormerRoots) : [];
 }

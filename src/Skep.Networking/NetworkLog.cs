@@ -19,6 +19,16 @@ internal static partial class NetworkLog
     [LoggerMessage(7005, LogLevel.Error, "Updating the node's networking failed unexpectedly")]
     public static partial void Failed(ILogger logger, Exception exception);
 
+    [LoggerMessage(7010, LogLevel.Information, "Encryption of traffic: applied the phase {Phase}")]
+    public static partial void EncryptionApplied(ILogger logger, V1.EncryptionPhase phase);
+
+    [LoggerMessage(
+        7011, LogLevel.Warning, "Started wireguard-go, because the kernel lacks WireGuard. It is much slower; install the kernel's module")]
+    public static partial void UserspaceStarted(ILogger logger);
+
+    [LoggerMessage(7012, LogLevel.Warning, "Cannot read {Path}, and continuing without it: {Reason}")]
+    public static partial void FileIgnored(ILogger logger, string path, string reason);
+
     [LoggerMessage(
         EventId = 7410,
         Message = "Cannot mark sockets (SO_MARK), so swarmd cannot connect to tasks on overlay networks; it needs CAP_NET_ADMIN: {Reason}")]

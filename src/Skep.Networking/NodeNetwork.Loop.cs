@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Skep.Networking.Encryption;
 using Skep.Networking.Kernel;
 using Skep.Networking.Model;
 using Skep.Networking.Probes;
@@ -44,7 +45,7 @@ public sealed partial class NodeNetwork
                 // A daemon that runs without root has no overlay networks to reach.
                 NetworkLog.NotMarked(_logger, _state.View.Path is null ? LogLevel.Information : LogLevel.Warning, reason);
             }
-            _loop ??= Task.WhenAll(Task.Run(RunAsync), Task.Run(CheckTunnelsAsync));
+            _loop ??= Task.WhenAll(Task.Run(RunAsync), Task.Run(CheckTunnelsAsync), Task.Run(CheckPeersAsync));
         }
     }
 
@@ -98,6 +99,7 @@ public sealed partial class NodeNetwork
         using CancellationTokenRegistration stop = _stopping.Token.Register(timer.Dispose);
         while (await timer.WaitForNextTickAsync(CancellationToken.None))
         {
+            await ProbeEncryptionAsync();
             NetworkProblem[] dead = await checks.RunAsync(Locked(PeersInUse), _stopping.Token);
             if (!dead.SequenceEqual(_deadTunnels))
             {
@@ -109,6 +111,8 @@ public sealed partial class NodeNetwork
     private List<CheckedPeer> PeersInUse()
     {
         NodeView view = _state.View;
+        IReadOnlyList<WantedPeer> wireGuard = Phase >= EncryptionPhase.Send ? _appliedPlan?.Peers ?? [] : [];
+        var encrypted = wireGuard.ToDictionary(static peer => peer.NodeId, static peer => peer.Candidates[0]);
         return !_readyTunnels.Contains(Reserved.TransitLink) ? [] :
         [
             .. from id in view.Nodes.Keys
@@ -116,7 +120,7 @@ public sealed partial class NodeNetwork
                    || view.RouteTasksOfNode.Of(id).Any(static task => task.Serving)
                let peer = view.PeerOf(id)
                where peer is not null
-               select new CheckedPeer(peer.Entry.Hostname, peer.Endpoint, peer.TransitAddress(ipv6: false)),
+               select new CheckedPeer(peer.Entry.Hostname, encrypted.GetValueOrDefault(id, peer.Endpoint), peer.TransitAddress(ipv6: false)),
         ];
     }
 
@@ -124,7 +128,8 @@ public sealed partial class NodeNetwork
 
     private TimeSpan Pause(TimeSpan untilVerify) =>
         (_problems.Count > 0 || NeedsListeners()) && _options.Time.GetElapsedTime(_changedAt) < SettleTime ? SettlePeriod
-        : _kernel.IsClean && _problems.Count == 0 && _state.View.LocalTasks.Count == 0 ? Timeout.InfiniteTimeSpan
+        : _kernel.IsClean && _problems.Count == 0 && _state.View.LocalTasks.Count == 0 && Phase == EncryptionPhase.Off
+            ? Timeout.InfiniteTimeSpan
         : TimeSpan.FromTicks(Math.Max(untilVerify.Ticks, SettlePeriod.Ticks));
 
     private async Task PassAsync(bool verify)
@@ -144,6 +149,7 @@ public sealed partial class NodeNetwork
         {
             // The changes of this pass are lost, so the next one starts from what the kernel has.
             _kernel.Reset();
+            _ = Locked(() => _isEncryptionDue = true);
             NetworkLog.Failed(_logger, e);
             Publish([new(NetworkProblemKind.Kernel, $"cannot update the node's networking: {e.Message}")]);
         }
@@ -165,6 +171,9 @@ public sealed partial class NodeNetwork
             .ToDictionary(static t => t.Id, static t => t.Address!)));
         Changes changes;
         HostFacts host;
+        EncryptionPlan? encryption;
+        EncryptionSettings? settings;
+        bool hasDataPath;
         lock (_gate)
         {
             _ports.Update(_state.TakeChangedPorts());
@@ -184,13 +193,16 @@ public sealed partial class NodeNetwork
                 _ports.Update(_state.TakeChangedPorts());
             }
             (changes, host) = (_state.Commit(), _state.View.Host);
+            (encryption, settings, hasDataPath) = (TakeEncryptionPlan(verify), _settings, _machinePath is not null);
         }
+        await (encryption is null ? Task.CompletedTask : EncryptAsync(encryption));
 
         // Only this loop changes the objects, so it reads them without the lock.
         Claims wanted = _state.Objects;
         List<NetworkProblem> problems = [.. wanted.Contains(new Demand(IPv6: false)) ? StartDns() : []];
         SyncReport report = await _kernel.ApplyAsync(wanted, changes, host, checkLinks, verify);
         report.Repairs.ForEach(what => NetworkLog.Repaired(_logger, what));
+        problems.AddRange(await FinishEncryptionAsync(settings, hasDataPath, report));
         if (report.WhyLinksUnknown is { } reason)
         {
             NetworkLog.LinksUnknown(_logger, reason);
@@ -237,12 +249,10 @@ public sealed partial class NodeNetwork
                 + "`swarmctl service update --force`";
         IEnumerable<string> peers =
             from node in view.Nodes.Values.Where(n => n.TunnelAddress.Contains(':', StringComparison.Ordinal) != view.Path?.IsIPv6).Take(1)
+            where Phase < EncryptionPhase.Send
             select $"node {node.Hostname} is unreachable, because its data path address {node.TunnelAddress} is of another address "
                 + "family than this node's; give all nodes IPv4 or all IPv6 addresses with --data-path-addr";
-        IEnumerable<string> mtus = _kernel.Oversized.Take(1).Select(static o =>
-            $"large packets are lost: the containers of network {o.Tunnel.Network!.Name} have MTU {o.Mtu}, but the uplink allows only "
-            + $"{o.Tunnel.Mtu}; restore the uplink's MTU, or drain and activate the node");
-        return bridges.Distinct().Concat(peers).Concat(mtus).Select(static text => new NetworkProblem(NetworkProblemKind.Kernel, text));
+        return bridges.Distinct().Concat(peers).Select(static text => new NetworkProblem(NetworkProblemKind.Kernel, text));
     }
 
     // They stay, because the cause may pass, and may affect all nodes.

@@ -2,6 +2,7 @@ using System.Net;
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Networking.Dns;
+using Skep.Networking.Encryption;
 using Skep.Networking.Kernel;
 using Skep.Networking.Model;
 using Skep.Networking.Relay;
@@ -36,6 +37,7 @@ public sealed partial class NodeNetwork : IAsyncDisposable
     // Tasks that cost the loop nothing. They move to the state when they become the target of a route.
     private readonly Dictionary<string, LocalTask> _plainTasks = [];
     private string? _notSaved, _outdated;
+    private DataPath? _machinePath;
     private bool _isLoaded;
 
     public NodeNetwork(NodeNetworkOptions options, ILogger logger)
@@ -48,6 +50,10 @@ public sealed partial class NodeNetwork : IAsyncDisposable
         _relays = new(new RelayLimits(), options.Time, logger);
         _ports = new(_state, _relays, options.OwnPorts);
         _dns = new(Reserved.Dns, options.Time, logger);
+        _encryptionFiles = new(options.Directory, nodeId, logger);
+        _peerChecks = new(PeerChecks.RespondsAsync, options.Time);
+        _wireGuard = new(options.WireGuardPort, _encryptionFiles, _peerChecks, options.Time, logger);
+        LoadEncryption();
     }
 
     /// <summary>The local end of the tunnels; null if the node only relays published ports.</summary>
@@ -56,10 +62,8 @@ public sealed partial class NodeNetwork : IAsyncDisposable
         get => Locked(() => _state.View.Path);
         set => _ = Change(() =>
         {
-            if (value != _state.View.Path)
-            {
-                _state.SetDataPath(value);
-            }
+            _machinePath = value;
+            UpdateDataPath();
         });
     }
 
@@ -68,7 +72,11 @@ public sealed partial class NodeNetwork : IAsyncDisposable
 
     /// <summary>Removes Skep's links, routes and firewall rules from the machine.</summary>
     /// <exception cref="IOException">A request or command failed.</exception>
-    public static Task RemoveAllAsync(CancellationToken ct) => KernelSync.RemoveAllAsync().WaitAsync(ct);
+    public static async Task RemoveAllAsync(CancellationToken ct)
+    {
+        await KernelSync.RemoveAllAsync().WaitAsync(ct);
+        await RemoveEncryptionAsync().WaitAsync(ct);
+    }
 
     /// <summary>Deletes the endpoint table in an agent's directory, so that the node waits for the managers' one.</summary>
     /// <exception cref="IOException">It cannot be deleted.</exception>
@@ -244,6 +252,8 @@ public sealed partial class NodeNetwork : IAsyncDisposable
         foreach ((EndpointEntry? before, EndpointEntry? after) in changes)
         {
             _state.Change(before, after);
+            AdoptSettings(after?.Encryption);
+            _isEncryptionDue |= (before ?? after)?.Node is not null;
             if (after?.RouteTask is { TaskId: var id } && _plainTasks.Remove(id, out LocalTask? routed))
             {
                 SetTask(id, routed);
@@ -303,11 +313,23 @@ public sealed partial class NodeNetwork : IAsyncDisposable
         bool IsKnown(OverlayNetwork network) =>
             view.KnownNetworks.Contains(network.Id) && view.EntriesOfTask.Of(task.Id).Any(e => e.Task.NetworkId == network.Id);
         return task.Error
+            ?? WhyNotEncrypted(task)
             ?? (view.Path is null ? "this node has no data path; `swarmctl node inspect` shows why"
             : _table.Version is null || !task.Attachments.All(a => IsKnown(a.Network))
                 ? _outdated ?? "waiting for the endpoint table from the managers"
             : !_isDnsStarted || !_readyTunnels.IsSupersetOf(tunnels) ? problem ?? "waiting for the network's bridge"
             : null);
+    }
+
+    private string? WhyNotEncrypted(LocalTask task)
+    {
+        if (Phase != EncryptionPhase.Require && task.Attachments.FirstOrDefault(static a => a.Network.IsEncrypted) is { } encrypted)
+        {
+            return $"network {encrypted.Network.Name} is encrypted, and this node's traffic is not; see swarmctl cluster status";
+        }
+        return Phase >= EncryptionPhase.Send && _machinePath is not null && task.Attachments.Count > 0 && !_wireGuard.IsUp
+            ? WhyNoWireGuard().Concat(_encryptionReport.Errors).FirstOrDefault("waiting for the node's WireGuard link")
+            : null;
     }
 
     private T Locked<T>(Func<T> read)

@@ -4,7 +4,7 @@ using Skep.V1;
 
 namespace Skep.Networking;
 
-/// <summary>What a node's networking needs from its agent. The callbacks are called one at a time, and must not block.</summary>
+/// <summary>What a node's networking needs from its agent. The callbacks must not block.</summary>
 public sealed record NodeNetworkOptions
 {
     /// <summary>The agent's directory, in which the endpoint table is saved.</summary>
@@ -14,6 +14,12 @@ public sealed record NodeNetworkOptions
 
     /// <summary>Skep's own ports, even those that are not open at the moment, with the flags that set them.</summary>
     public IReadOnlyDictionary<PortKey, string> OwnPorts { get; init; } = new Dictionary<PortKey, string>();
+
+    /// <summary>The UDP port of WireGuard.</summary>
+    public int WireGuardPort { get; init; } = DataPath.DefaultWireGuardPort;
+
+    /// <summary>Is called when <see cref="NodeNetwork.EncryptionLabels"/> may have changed.</summary>
+    public Action OnLabelsChanged { get; init; } = static () => { };
 
     /// <summary>Receives all current problems whenever they change.</summary>
     public Action<IReadOnlyList<NetworkProblem>> OnProblems { get; init; } = static _ => { };

@@ -187,10 +187,11 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
 
     /// <summary>
     /// Whether the join token is for a different cluster than the state directory. That is only a warning: a unit file keeps its token for
-    /// the life of the machine, even after a root CA rotation.
+    /// the life of the machine.
     /// </summary>
     internal static bool IsForAnother(RootCa root, NodeOptions options) =>
-        JoinToken.TryParse(options.JoinToken, out JoinToken? token) && !token.RootDigest.AsSpan().SequenceEqual(root.Digest);
+        JoinToken.TryParse(options.JoinToken, out JoinToken? token) && !token.RootDigest.AsSpan().SequenceEqual(root.Digest)
+        && !NodeIdentityStore.WasRoot(new StateDirectory(options.StateDirectory), token.RootDigest);
 
     /// <summary>
     /// Rejects invalid options before anything is created. Otherwise the next start would continue with a cluster that was bootstrapped

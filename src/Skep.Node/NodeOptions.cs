@@ -36,6 +36,9 @@ public sealed record NodeOptions
     /// <summary>The UDP port of the node's tunnels.</summary>
     public int DataPathPort { get; init; } = DataPath.DefaultPort;
 
+    /// <summary>The UDP port of WireGuard, which carries the tunnels while the cluster encrypts its traffic.</summary>
+    public int WireGuardPort { get; init; } = DataPath.DefaultWireGuardPort;
+
     /// <summary>A manager of the cluster to join; null bootstraps a cluster, or continues with the one in the state directory.</summary>
     public string? JoinAddress { get; init; }
 

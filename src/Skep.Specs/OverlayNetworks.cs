@@ -20,10 +20,16 @@ public static class OverlayNetworks
     /// <summary>The highest VXLAN ID.</summary>
     public const uint MaxVxlan = (1 << 24) - 1;
 
+    /// <summary>The command that lets Skep's nodes provide networks for which <see cref="IsEncrypted"/> is true.</summary>
+    public const string EncryptCommand = "swarmctl cluster update default --encrypt-traffic";
+
     private const string EncryptedOption = "encrypted";
 
     /// <summary>Whether an allocated network is an overlay that tasks attach to. The ingress network is not.</summary>
     public static bool Is(Network? network) => network is { DriverState.Name: Driver, Spec.Ingress: false };
+
+    /// <summary>Whether a network may run only where traffic is encrypted. As in Docker, the option's value does not matter.</summary>
+    public static bool IsEncrypted(Network network) => network.DriverState?.Options.ContainsKey(EncryptedOption) == true;
 
     /// <summary>Why Skep's nodes cannot provide an allocated network that spans nodes; null if they can.</summary>
     public static string? WhyUnsupported(Network network)
@@ -31,12 +37,6 @@ public static class OverlayNetworks
         if (network.DriverState?.Name is not Driver)
         {
             return $"it has the driver {network.DriverState?.Name}, and Skep nodes support only {Driver}";
-        }
-
-        // As in Docker, the option's value does not matter.
-        if (network.DriverState.Options.ContainsKey(EncryptedOption))
-        {
-            return "it is encrypted, and Skep nodes do not encrypt overlay traffic";
         }
 
         int all = network.Ipam?.Configs.Count ?? 0;

@@ -21,7 +21,7 @@ internal static class Suggestions
         ["swarmctl swarm unlock"] = "did you mean `swarmctl cluster unlock`?",
         ["swarmctl swarm unlock-key"] = "did you mean `swarmctl cluster unlock-key default`?",
         ["swarmctl swarm update"] = "did you mean `swarmctl cluster update default`?",
-        ["swarmctl swarm ca"] = "`swarmctl cluster update default` has the settings for certificates",
+        ["swarmctl swarm ca"] = "did you mean `swarmctl cluster rotate-ca`?",
         ["swarmctl swarm"] = "did you mean `swarmctl cluster`?",
         ["swarmctl info"] = "did you mean `swarmctl cluster status`?",
         ["swarmctl ps"] = "did you mean `swarmctl task ls`?",

@@ -158,6 +158,7 @@ internal static class DaemonCommand
         AdvertisedRemoteApi = parsed.GetValue(AdvertiseRemoteApi),
         DataPathAddress = parsed.GetValue(DataPathAddr),
         DataPathPort = parsed.GetValue(DataPathPort) ?? DataPath.DefaultPort,
+        WireGuardPort = parsed.GetValue(WireGuardPort) ?? DataPath.DefaultWireGuardPort,
         JoinAddress = parsed.GetValue(JoinAddr),
         JoinToken = parsed.GetValue(JoinToken),
         EngineAddress = parsed.GetValue(EngineAddr)!,

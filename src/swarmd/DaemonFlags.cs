@@ -48,6 +48,7 @@ internal static class DaemonFlags
         "Address or interface for the traffic of overlay networks and published ports between nodes, or none (default: the address "
         + "towards the managers)");
     public static readonly Option<int?> DataPathPort = Count("--data-path-port", "UDP port for that traffic (default 4789)");
+    public static readonly Option<int?> WireGuardPort = Count("--wireguard-port", "UDP port for it while it is encrypted (default 4244)");
 
     public static readonly Option<string> EngineAddr = Text(
         "--engine-addr", "Address of engine instance of agent.", "unix:///var/run/docker.sock");
@@ -115,7 +116,7 @@ internal static class DaemonFlags
         ("Node",
             [StateDir, Hostname, ListenControlApi, ControlApiGroup, ListenEngineApi, ListenRemoteApi, AdvertiseRemoteApi, IgnoreCheck]),
         ("Cluster", [JoinAddr, JoinToken, Autolock, UnlockKey, DefaultAddrPool, DefaultAddrPoolMaskLength]),
-        ("Network", [DataPathAddr, DataPathPort, DataPlaneAddress, DataPlaneMode]),
+        ("Network", [DataPathAddr, DataPathPort, WireGuardPort, DataPlaneAddress, DataPlaneMode]),
         ("Runtime", [EngineAddr, AllowRootTasks, AllowHostAccess, GenericNodeResources, DataPlaneSocket]),
         .. NodeServices.FlagGroups,
         ("Metrics", [ListenMetrics, OtlpEndpoint]),

@@ -40,12 +40,16 @@ internal sealed class NodeCertificate : IDisposable
     /// <summary>A TLS connection for the managers' consensus, on which nothing was said yet.</summary>
     /// <param name="address">A manager's.</param>
     /// <param name="certificate">What is shown; null for none.</param>
-    public static async Task<SslStream> ConsensusAsync(string address, NodeCertificate? certificate)
+    public static Task<SslStream> ConsensusAsync(string address, NodeCertificate? certificate) =>
+        ConnectAsync(address, certificate, Consensus);
+
+    /// <summary>The same for any protocol.</summary>
+    public static async Task<SslStream> ConnectAsync(string address, NodeCertificate? certificate, SslApplicationProtocol protocol)
     {
         var tcp = new TcpClient();
         await tcp.ConnectAsync(address.Split(':')[0], int.Parse(address.Split(':')[1]));
         var tls = new SslStream(tcp.GetStream());
-        await tls.AuthenticateAsClientAsync(certificate?.Options(Consensus) ?? TrustingAnyone(Consensus));
+        await tls.AuthenticateAsClientAsync(certificate?.Options(protocol) ?? TrustingAnyone(protocol));
         return tls;
     }
 

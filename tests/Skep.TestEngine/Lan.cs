@@ -27,6 +27,9 @@ public sealed class Lan : IAsyncDisposable
     /// <summary>A machine for clients. It is the default gateway of the others, and forwards nothing.</summary>
     public LanMachine Outside { get; }
 
+    /// <summary>Creates sockets on the switch.</summary>
+    public NetworkStack Switch => new(_switch.NetworkPath);
+
     public static async Task<Lan> CreateAsync()
     {
         var lan = new Lan();

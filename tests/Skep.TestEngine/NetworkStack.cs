@@ -11,12 +11,19 @@ namespace Skep.TestEngine;
 public sealed class NetworkStack(string path)
 {
     private const int NewNetwork = 0x4000_0000, Inet = 2, Inet6 = 10, Stream = 1, Datagram = 2, CloseOnExec = 0x8_0000;
+    private const int Packet = 17, Raw = 3;
+    private const short AllProtocols = 3;
 
     /// <summary>Creates a TCP or UDP socket of the address's family.</summary>
-    public Socket Open(IPAddress address, SocketType type)
+    public Socket Open(IPAddress address, SocketType type) =>
+        Open(address.AddressFamily == AddressFamily.InterNetworkV6 ? Inet6 : Inet, type == SocketType.Stream ? Stream : Datagram, 0);
+
+    /// <summary>Creates a socket that receives the frames of all links.</summary>
+    public Socket OpenCapture() => Open(Packet, Raw, (ushort)IPAddress.HostToNetworkOrder(AllProtocols));
+
+    private Socket Open(int family, int type, int protocol)
     {
         using SafeFileHandle space = File.OpenHandle(path);
-        int family = address.AddressFamily == AddressFamily.InterNetworkV6 ? Inet6 : Inet;
         int descriptor = -1, error = 0;
 
         // The thread stays in the namespace, so it does nothing else.
@@ -24,7 +31,7 @@ public sealed class NetworkStack(string path)
         {
             if (SetNamespace((int)space.DangerousGetHandle(), NewNetwork) == 0)
             {
-                descriptor = CreateSocket(family, (type == SocketType.Stream ? Stream : Datagram) | CloseOnExec, 0);
+                descriptor = CreateSocket(family, type | CloseOnExec, protocol);
             }
 
             error = Marshal.GetLastPInvokeError();

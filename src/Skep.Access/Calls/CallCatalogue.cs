@@ -189,6 +189,9 @@ public static class CallCatalogue
             ("FinalizeUpgrade", Write(Closed)),
             ("CannotManage", OfManagers), ("Backup", Write(Closed))),
         .. Own(
+            nameof(TrafficEncryption), static () => TrafficEncryption.Descriptor,
+            ("Show", Read(Everywhere(View))), ("Update", Write(Everywhere(Administer)))),
+        .. Own(
             nameof(Volumes), static () => Volumes.Descriptor,
             ("List Inspect", Read(Everywhere(View))), ("Release Remove", Write(Everywhere(Operate))), ("Report", OfNodes)),
         .. Own(

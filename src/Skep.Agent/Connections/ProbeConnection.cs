@@ -31,7 +31,13 @@ internal static class ProbeConnection
 
             awaited = "the probes";
             var probes = new TaskProbes(pid, first, time);
-            return new ConnectionEnd { Probe = await probes.RunAsync(request, network.DataPath, network.TransitAddressOf, either.Token) };
+            NetworkProbeResult result = await probes.RunAsync(request, network.DataPath, network.TransitAddressOf, either.Token);
+            foreach (TunnelProbe tunnel in result.Tunnels)
+            {
+                tunnel.Handshake = network.HandshakeWith(tunnel.NodeId);
+            }
+
+            return new ConnectionEnd { Probe = result };
         }
         catch (NetworkException e)
         {

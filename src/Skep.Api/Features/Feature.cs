@@ -81,6 +81,12 @@ public sealed record Feature(Version Since)
     /// <summary>The fourth feature level of streams. It needs a finalized upgrade, and all brokers need it.</summary>
     public static Feature StreamsLevel4 { get; } = new(Release04);
 
+    /// <summary>WireGuard under the tunnels. It needs a finalized upgrade, and all nodes with a data path need it.</summary>
+    public static Feature TrafficEncryption { get; } = new(Release04);
+
+    /// <summary>Replacing the root CA. It needs a finalized upgrade.</summary>
+    public static Feature RootRotation { get; } = new(Release04);
+
     /// <param name="version">A version of Skep, such as 0.3.1 or 0.4.0-rc.1; null for a Docker Engine.</param>
     public bool IsIn(string? version)
     {

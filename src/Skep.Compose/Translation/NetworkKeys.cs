@@ -113,7 +113,7 @@ internal sealed class NetworkKeys
                     option.Warning("ignored: the network is an overlay, not a bridge");
                     continue;
                 case ("encrypted", _):
-                    option.Warning("Skep's nodes do not encrypt overlay traffic, so only Docker Engines can run tasks on this network");
+                    option.Warning($"Skep's nodes run tasks on this network only after {OverlayNetworks.EncryptCommand}");
                     break;
                 case (not (OverlayNetworks.MtuOption or OverlayNetworks.VxlanOption), _):
                     option.Warning("ignored by Skep's nodes; Docker Engines receive it");

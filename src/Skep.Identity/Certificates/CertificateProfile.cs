@@ -34,7 +34,8 @@ public static class CertificateProfile
         X509Certificate2 successor, X509Certificate2 issuer, AsymmetricAlgorithm issuerKey, DateTimeOffset now)
     {
         var request = new CertificateRequest(successor.SubjectName, successor.PublicKey, HashAlgorithmName.SHA256);
-        AddAuthorityExtensions(request);
+        // Certificates name their issuer by this identifier, and must find the successor itself under it.
+        AddAuthorityExtensions(request, successor.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault());
         AddAuthorityKey(request, issuer);
         DateTimeOffset notBefore = ToMinute(now) - RootBackdate;
         return request.Create(issuer.SubjectName, Generator(issuerKey), notBefore, issuer.NotAfter, NewSerial());
@@ -91,12 +92,12 @@ public static class CertificateProfile
         return names.Build();
     }
 
-    private static void AddAuthorityExtensions(CertificateRequest request)
+    private static void AddAuthorityExtensions(CertificateRequest request, X509SubjectKeyIdentifierExtension? identifier = null)
     {
         request.CertificateExtensions.Add(
             new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, critical: true));
-        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        request.CertificateExtensions.Add(identifier ?? new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
     }
 
     private static void AddAuthorityKey(CertificateRequest request, X509Certificate2 issuer)

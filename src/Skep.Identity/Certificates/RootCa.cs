@@ -124,6 +124,15 @@ public sealed class RootCa
         return [.. Pem.Encode(leaf), .. _intermediatesPem];
     }
 
+    /// <summary>Checks that nodes would accept this root's certificates, which its own extensions and dates may prevent.</summary>
+    /// <exception cref="CertificateException">They would not.</exception>
+    public void CheckSigning(DateTimeOffset now)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        byte[] sample = Sign(SigningRequest.Create(key), "sample", NodeRole.Manager, "sample", CertificateProfile.MinExpiry, now);
+        TrustedChain.Issuer(Pem.Certificates(sample, "a sample certificate")[0], [], this, now);
+    }
+
     /// <summary>Signs the successor of this root, so that nodes that only know this root trust the new one.</summary>
     /// <exception cref="InvalidOperationException">This root cannot sign.</exception>
     public byte[] CrossSign(RootCa successor, DateTimeOffset now)

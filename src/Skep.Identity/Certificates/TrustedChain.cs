@@ -64,6 +64,10 @@ public static class TrustedChain
         throw new CertificateException($"the certificate of {certificate.Subject} is not valid for this cluster: {why}");
     }
 
+    /// <summary>Whether a root's own key has signed a certificate, whatever its dates.</summary>
+    internal static bool IsIssuedDirectly(X509Certificate2 certificate, RootCa root) =>
+        SameNameChain.Issuer(certificate, [], root.Roots, ClientAuthentication, now: null) is not null;
+
     /// <summary>
     /// Completes TLS's own check of a peer's certificate. Returns the reason for refusing the peer, or null to accept it. It does not check
     /// which node the peer is.

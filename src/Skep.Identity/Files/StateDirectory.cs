@@ -29,6 +29,9 @@ public sealed class StateDirectory
     /// <summary>The root CA's bundle, as PEM.</summary>
     public string RootCertificate => Path.Combine(CertificatesDirectory, "swarm-root-ca.crt");
 
+    /// <summary>The digests of the root CAs that rotations have replaced.</summary>
+    public string FormerRoots => Path.Combine(CertificatesDirectory, "former-roots");
+
     /// <summary>The managers that this node knows.</summary>
     public string KnownManagers => Path.Combine(Root, "state.json");
 

@@ -46,20 +46,38 @@ public static class BrokerStream
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
         timeout.CancelAfter(Timeout);
-        var secure = new SslStream(plain);
+        var secure = new WatchedStream(plain);
         try
         {
             SslServerAuthenticationOptions options = tls.ForClients();
             options.ApplicationProtocols = [Protocol];
             await secure.AuthenticateAsServerAsync(options, timeout.Token);
-            return secure.RemoteCertificate is X509Certificate2 certificate
-                ? (secure, NodeSubject.Of(certificate).NodeId)
-                : throw new AuthenticationException("a broker must present its node certificate");
+            X509Certificate2 certificate = secure.RemoteCertificate as X509Certificate2
+                ?? throw new AuthenticationException("a broker must present its node certificate");
+            secure.Watch = tls.WatchPeer(certificate, plain.Dispose);
+            return (secure, NodeSubject.Of(certificate).NodeId);
         }
         catch (Exception e) when (e is AuthenticationException or CertificateException or OperationCanceledException)
         {
             await secure.DisposeAsync();
             throw new IOException(e.Message, e);
+        }
+    }
+
+    private sealed class WatchedStream(Stream plain) : SslStream(plain)
+    {
+        public IDisposable? Watch { get; set; }
+
+        public override ValueTask DisposeAsync()
+        {
+            Watch?.Dispose();
+            return base.DisposeAsync();
+        }
+
+        protected override void Dispose(bool disposing)
+        {
+            Watch?.Dispose();
+            base.Dispose(disposing);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using Skep.Identity.Certificates;
 
 namespace Skep.Identity.Tls;
@@ -36,6 +37,9 @@ public sealed class ServerTls(NodeIdentitySource source)
                 || PeerCheck.Accept(certificate, chain, errors, identity.Root, peerIsServer: false);
         return options;
     }
+
+    /// <inheritdoc cref="NodeIdentitySource.WatchPeer"/>
+    public IDisposable WatchPeer(X509Certificate2 certificate, Action close) => source.WatchPeer(certificate, close);
 
     /// <summary>Creates options for the control socket. Its clients have no certificates; the file's permissions protect it.</summary>
     public SslServerAuthenticationOptions ForControlSocket() => WithoutClients(source.Current);

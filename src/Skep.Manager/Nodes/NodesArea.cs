@@ -21,6 +21,9 @@ public sealed class NodesArea
         manager.AddService(new CertificateAuthorityService(store, () => manager.Identity.Current.Root));
         manager.AddService(new ExpiredCertificateService(store, time, manager.Logger<ExpiredCertificateService>()));
         manager.AddLeaderLoops(Signer, new NetworkKeyRotation(store, time, manager.Logger<NetworkKeyRotation>()));
+        manager.AddLeaderStep<RootRotator>(
+            RootRotator.StepInterval, () => new RootRotator(store, time, manager.Logger<RootRotator>()).StepAsync);
+        manager.Problems.Add(() => RootRotations.FindProblems(store.CaptureLists()));
         manager.AddLoops(
             new ManagerLock(store, manager.Members.TryCatchUpAsync, keys, time, manager.Logger<ManagerLock>()),
             new RemovedNodeStreams(store, transport.Streams, time, manager.Logger<RemovedNodeStreams>()));

@@ -1,3 +1,4 @@
+using Skep.Manager.Encryption;
 using Skep.Manager.Endpoints;
 using Skep.Manager.Routing.Certificates;
 using Skep.Manager.Routing.Claims;
@@ -18,6 +19,10 @@ public sealed class TrafficArea
         manager.AddService(new EndpointsService(EndpointTable, time));
         manager.AddLeaderLoops(EndpointTable);
         nodes.Health.LaggingNodes = () => EndpointTable.LaggingNodes;
+
+        Encryption = manager.AddService(new EncryptionService(store, nodes.Health, time, manager.Logger<EncryptionService>()));
+        manager.AddLeaderStep<EncryptionService>(EncryptionService.StepInterval, () => Encryption.StepAsync);
+        manager.Problems.Add(Encryption.FindProblems);
 
         var sites = new SiteSource(SiteCertificateView.ForRouters, SiteCertificateView.Challenges, SiteCertificateView.MayChange);
         Routers = new(store, manager.Members.TryCatchUpAsync, sites, time, manager.Logger<RouterHub>());
@@ -45,6 +50,9 @@ public sealed class TrafficArea
 
     /// <summary>Keeps the endpoint table.</summary>
     public EndpointHub EndpointTable { get; }
+
+    /// <summary>Turns the encryption of traffic between nodes on and off.</summary>
+    public EncryptionService Encryption { get; }
 
     /// <summary>Knows the HTTP routers and their traffic.</summary>
     public RouterHub Routers { get; }

@@ -3,12 +3,12 @@ using System.Diagnostics;
 
 namespace Skep.Networking.Kernel;
 
-/// <summary>Runs the system's firewall tools.</summary>
+/// <summary>Runs the system's network tools.</summary>
 internal static class Command
 {
     private const int MaxErrorChars = 300;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>The path of a tool, which a service's PATH may not include; null if it is not installed.</summary>
     public static string? Find(string name) => $"{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin:/sbin"
@@ -16,7 +16,7 @@ internal static class Command
 
     /// <summary>Runs a tool to its end, and returns its output. It is not cancellable, so that its effect is always known.</summary>
     /// <exception cref="IOException">It is missing, failed or timed out.</exception>
-    public static async Task<string> RunAsync(string name, IEnumerable<string> arguments, string input = "")
+    public static async Task<string> RunAsync(string name, IEnumerable<string> arguments, string input = "", TimeSpan? limit = null)
     {
         var start = new ProcessStartInfo(Find(name) ?? throw new IOException($"{name} is not installed"), arguments)
         {
@@ -25,7 +25,7 @@ internal static class Command
             RedirectStandardError = true,
         };
         using Process process = Start(start);
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = new CancellationTokenSource(limit ?? DefaultTimeout);
         try
         {
             Task<string> output = process.StandardOutput.ReadToEndAsync(timeout.Token);
@@ -39,10 +39,10 @@ internal static class Command
                 : throw new IOException(
                     $"{name} failed with exit code {process.ExitCode}: {error[..Math.Min(error.Length, MaxErrorChars)]}");
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException e)
         {
             process.Kill();
-            throw new IOException($"{name} did not finish within {Timeout.TotalSeconds} s");
+            throw new IOException($"{name} did not finish within {(limit ?? DefaultTimeout).TotalSeconds} s", e);
         }
     }
 

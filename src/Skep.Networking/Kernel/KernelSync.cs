@@ -16,9 +16,6 @@ internal sealed class KernelSync(string nodeId)
     /// <summary>Whether the kernel contains nothing of this node, so that there is nothing to check.</summary>
     public bool IsClean => _isInstalled == false;
 
-    /// <inheritdoc cref="LinkSync.Oversized"/>
-    public IReadOnlyList<(Tunnel Tunnel, int Mtu)> Oversized => _links.Oversized;
-
     public bool IsReady(string tunnel) => _firewall.IsApplied && _links.IsReady(tunnel);
 
     /// <summary>Forgets what was applied, so that the next call compares and writes everything.</summary>

@@ -12,9 +12,6 @@ internal sealed class LinkSync
     private Dictionary<string, Link> _tunnels = [];
     private bool _areEntriesApplied;
 
-    /// <summary>The networks whose containers have a larger MTU than the uplink allows.</summary>
-    public IReadOnlyList<(Tunnel Tunnel, int Mtu)> Oversized { get; private set; } = [];
-
     /// <summary>Whether a tunnel is up, in its bridge, and has its entries.</summary>
     public bool IsReady(string tunnel) => _tunnels.ContainsKey(tunnel);
 
@@ -67,7 +64,11 @@ internal sealed class LinkSync
 
     private static bool Matches(Link link, Tunnel tunnel) =>
         link.Vni == tunnel.Vni && (tunnel.Mac?.Equals(link.Mac) ?? true) && link.Local.Port == tunnel.Local.Port
-        && link.Local.Address.Equals(tunnel.Local.Address.Equals(IPAddress.IPv6Any) ? IPAddress.Any : tunnel.Local.Address);
+        && (IsOverIPv4(link, tunnel)
+            || link.Local.Address.Equals(tunnel.Local.Address.Equals(IPAddress.IPv6Any) ? IPAddress.Any : tunnel.Local.Address));
+
+    // The source address can then be changed in place.
+    private static bool IsOverIPv4(Link link, Tunnel tunnel) => !link.Local.Address.IsIPv6() && !tunnel.Local.Address.IsIPv6();
 
     private static bool HasTransitRoutes(Claims wanted)
     {
@@ -113,14 +114,6 @@ internal sealed class LinkSync
             });
         }
         _tunnels = ready;
-        ILookup<int, int> mtus = links.Values.Where(static l => l.Kind == "veth").ToLookup(static l => l.Master, static l => l.Mtu);
-        Oversized =
-        [
-            .. from tunnel in tunnels.Values
-               let mtu = tunnel.Network is null ? 0 : mtus[links[tunnel.Network.Bridge].Index].DefaultIfEmpty().Max()
-               where mtu > tunnel.Mtu
-               select (tunnel, mtu),
-        ];
         EnableHairpins(links, wanted, report);
     }
 
@@ -140,6 +133,10 @@ internal sealed class LinkSync
         {
             ChangeIf(!links.ContainsKey(tunnel.Name), () => Links.Create(tunnel));
             Link link = (wasChanged ? Links.List() : links).GetValueOrDefault(tunnel.Name) ?? throw new IOException("it was deleted again");
+            if (IsOverIPv4(link, tunnel) && !link.Local.Equals(tunnel.Local))
+            {
+                Links.SetSource(link, tunnel.Local.Address);
+            }
             if (tunnel.Network is { } network)
             {
                 Link bridge = links[network.Bridge];
@@ -148,8 +145,7 @@ internal sealed class LinkSync
                 ChangeIf(link.Master != bridge.Index || link.Learns, () => Links.Attach(link, bridge));
             }
 
-            // Running containers keep their MTU, and a bridge drops frames that exceed a port's.
-            int mtu = tunnel.Network is null ? tunnel.Mtu : Math.Max(tunnel.Mtu, link.Mtu);
+            int mtu = tunnel.Network is null ? tunnel.Mtu : Math.Max(Math.Max(tunnel.Mtu, link.Mtu), LargestMtuOn(tunnel.Network, links));
             if (!link.IsUp || link.Mtu != mtu)
             {
                 Links.SetUp(link, mtu);
@@ -173,6 +169,14 @@ internal sealed class LinkSync
                 $"another program uses UDP port {tunnel.Local.Port}, such as a Docker Engine in swarm mode; stop it, or start swarmd with "
                 + "another --data-path-port", e);
         }
+    }
+
+    // Containers keep their MTU when the uplink's is lowered. A bridge silently drops frames that exceed a port's, but a tunnel that accepts
+    // them tells the sender the path's MTU by ICMP.
+    private static int LargestMtuOn(OverlayNetwork network, Dictionary<string, Link> links)
+    {
+        Link bridge = links[network.Bridge];
+        return links.Values.Where(l => l.Kind == "veth" && l.Master == bridge.Index).Select(static l => l.Mtu).DefaultIfEmpty().Max();
     }
 
     private static void EnableHairpins(Dictionary<string, Link> links, Claims wanted, SyncReport report)
@@ -201,9 +205,13 @@ internal sealed class LinkSync
     }
 
     // Returns the number of changes. Neighbors go before routes, and rules last, so that no packet is routed to nowhere.
-    private int Change(List<KernelObject> removed, List<KernelObject> added, SyncReport report) =>
-        removed.Count(o => Set(o, isPresent: false, report))
-        + added.OrderBy(static o => o is RoutingRule ? 2 : o is ReturnRoute ? 1 : 0).Count(o => Set(o, isPresent: true, report));
+    private int Change(List<KernelObject> removed, List<KernelObject> added, SyncReport report)
+    {
+        // A forwarding entry is replaced in one step, so that no frame is dropped in between.
+        HashSet<object> replaced = [.. added.OfType<Forwarding>().Select(static entry => entry.Identity())];
+        return removed.Where(o => o is not Forwarding || !replaced.Contains(o.Identity())).Count(o => Set(o, isPresent: false, report))
+            + added.OrderBy(static o => o is RoutingRule ? 2 : o is ReturnRoute ? 1 : 0).Count(o => Set(o, isPresent: true, report));
+    }
 
     private bool Set(KernelObject item, bool isPresent, SyncReport report)
     {

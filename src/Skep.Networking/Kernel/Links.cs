@@ -57,6 +57,15 @@ internal static class Links
             ]);
     }
 
+    /// <summary>Changes the source address of a tunnel over IPv4, which keeps its entries and its traffic.</summary>
+    public static void SetSource(Link tunnel, IPAddress source) => Change(
+        Header(tunnel.Index), Nested(Info, [.. Attribute(Kind, "vxlan"), .. Nested(Data, Attribute(Local4, source.GetAddressBytes()))]));
+
+    /// <summary>Creates a WireGuard link of the kernel. It fails with EOPNOTSUPP if the kernel has none.</summary>
+    public static void CreateWireGuard(string name) => NetlinkSocket.Request(
+        NetlinkSocket.Route, NewLink, NetlinkSocket.Create,
+        [.. Header(0), .. Attribute(Name, name), .. Nested(Info, Attribute(Kind, "wireguard"))]);
+
     public static void Delete(Link link) => Rtnetlink.Delete(DeleteLink, Header(link.Index));
 
     public static void SetUp(Link link, int mtu) => Change(Header(link.Index, Up), Attribute(Mtu, (uint)mtu));

@@ -11,9 +11,9 @@ internal static class Routes
 {
     private const ushort NewRoute = 24, DeleteRoute = 25, GetRoute = 26, NewRule = 32, DeleteRule = 33, GetRule = 34;
     private const int HeaderBytes = 12;
-    private const ushort Destination = 1, Link = 4, Gateway = 5, Table = 15;
+    private const ushort Destination = 1, Link = 4, Gateway = 5, Metric = 6, Table = 15;
     private const ushort GotoTarget = 4, Priority = 6, Mark = 10, Mask = 16, RuleProtocol = 21;
-    private const byte MainTable = 254, Unicast = 1, ToTable = 1, Goto = 2, Nop = 3;
+    private const byte MainTable = 254, Unicast = 1, Unreachable = 7, ToTable = 1, Goto = 2, Nop = 3;
     private const uint Invert = 2;
 
     // Identifies Skep's routes and rules. The number is not assigned to any routing daemon.
@@ -38,6 +38,24 @@ internal static class Routes
             return new HostRoute(
                 new(destination, m[1]), names.GetValueOrDefault(Number(all, Link), ""), gateway.IsEmpty ? null : new(gateway));
         })];
+    }
+
+    /// <summary>The subnets of <see cref="SetUnreachable"/>.</summary>
+    public static List<IPNetwork> ListUnreachable() =>
+    [
+        .. Rtnetlink.Dump(GetRoute, Rtnetlink.Inet, HeaderBytes).Where(static m => m[5] == Protocol && m[7] == Unreachable)
+            .Select(static m => new IPNetwork(new(Find(m.AsSpan(HeaderBytes), Destination)), m[1])),
+    ];
+
+    /// <summary>Keeps packets to an IPv4 subnet from taking the default route while no link has that subnet.</summary>
+    public static void SetUnreachable(IPNetwork subnet, bool isPresent)
+    {
+        byte[] request =
+        [
+            Rtnetlink.Inet, (byte)subnet.PrefixLength, 0, 0, MainTable, Protocol, 0, Unreachable, 0, 0, 0, 0,
+            .. Attribute(Destination, subnet.BaseAddress.GetAddressBytes()), .. Attribute(Metric, (uint)int.MaxValue),
+        ];
+        Send(isPresent, NewRoute, NetlinkSocket.Replace, DeleteRoute, request);
     }
 
     public static void Set(ReturnRoute route, Link link, bool isPresent)

@@ -11,6 +11,9 @@ public sealed record OverlayNetwork(string Id, string Name, uint Vni, Subnet IPv
 {
     private const int MinMtu = 576;
 
+    /// <summary>Whether it may carry traffic only while the node requires encryption.</summary>
+    public bool IsEncrypted { get; init; }
+
     public string Bridge => $"{Reserved.BridgePrefix}{Vni:x}";
 
     public string Tunnel => $"{Reserved.TunnelPrefix}{Vni:x}";
@@ -42,7 +45,10 @@ public sealed record OverlayNetwork(string Id, string Name, uint Vni, Subnet IPv
             ? throw new NetworkException($"network {name}: VXLAN ID {vni} is invalid or reserved; create the network with another one")
             : new(
                 network.Id, name, vni, subnets[0], subnets.ElementAtOrDefault(1), network.Spec!.Internal,
-                mtu is >= MinMtu and <= ushort.MaxValue ? (int)mtu : ushort.MaxValue);
+                mtu is >= MinMtu and <= ushort.MaxValue ? (int)mtu : ushort.MaxValue)
+            {
+                IsEncrypted = OverlayNetworks.IsEncrypted(network),
+            };
     }
 
     public int MtuOn(DataPath path) => Math.Min(MaxMtu, path.Mtu);

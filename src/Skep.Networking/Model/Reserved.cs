@@ -15,6 +15,9 @@ public static class Reserved
     /// <summary>The VXLAN link that carries connections to published ports between nodes.</summary>
     public const string TransitLink = "sk-transit";
 
+    /// <summary>The WireGuard link that carries all tunnels while traffic is encrypted.</summary>
+    public const string WireGuardLink = "sk-wg";
+
     /// <summary>The ID that managers reserve for the ingress network.</summary>
     public const uint TransitVni = 4096;
 
@@ -23,7 +26,7 @@ public static class Reserved
 
     public const int BuiltInPort = 654;
 
-    /// <summary>A closed port that peers connect to through the transit link, to check their tunnels.</summary>
+    /// <summary>A closed port that peers connect to through the transit link or WireGuard, to check their tunnels.</summary>
     internal const int CheckPort = 652;
 
     /// <summary>Peers have the numbers from this one to <see cref="LastPeer"/>.</summary>

@@ -5,6 +5,7 @@ using Skep.Networking.Model;
 namespace Skep.Networking.Probes;
 
 /// <summary>A node that has tasks to which this one sends traffic.</summary>
+/// <param name="Tunnel">What the firewalls between both nodes must allow.</param>
 internal sealed record CheckedPeer(string Hostname, IPEndPoint Tunnel, IPAddress TransitAddress);
 
 /// <summary>

@@ -5,6 +5,7 @@ using Skep.V1;
 namespace Skep.Networking.Wanted;
 
 /// <summary>Another node that this one can reach through a tunnel.</summary>
+/// <param name="Endpoint">Where the tunnels send to: its data path's address, or its address inside WireGuard.</param>
 internal sealed record Peer(NodeEntry Entry, IPEndPoint Endpoint)
 {
     public uint Mark => Marks.ViaPeer | Entry.Number;
@@ -20,6 +21,8 @@ internal sealed class NodeView(string nodeId)
     public string NodeId => nodeId;
 
     public DataPath? Path { get; set; }
+
+    public EncryptionPhase Encryption { get; set; }
 
     public HostFacts Host { get; set; } = HostFacts.None;
 
@@ -68,10 +71,14 @@ internal sealed class NodeView(string nodeId)
 
     public static PortKey KeyOf(PortNodeEntry port) => new((int)port.Port, port.Udp);
 
-    /// <summary>Null for this node, an unknown one, and one whose tunnels use the other address family.</summary>
+    /// <summary>A node's address inside WireGuard; null if it has none.</summary>
+    public static IPAddress? InnerAddressOf(NodeEntry node) =>
+        node.Wireguard is { } peer ? Addresses.Parse([peer.Address]).OfFamily(ipv6: false) : null;
+
+    /// <summary>Null for this node, an unknown one, and one that the tunnels cannot send to.</summary>
     public Peer? PeerOf(string id) =>
         id != nodeId && Nodes.GetValueOrDefault(id) is { Number: > 0, TunnelPort: > 0 and <= IPEndPoint.MaxPort } node
-        && Addresses.Parse([node.TunnelAddress]) is [var address] && address.IsIPv6() == Path?.IsIPv6
+        && DestinationOf(node) is { } address
             ? new(node, new(address, (int)node.TunnelPort))
             : null;
 
@@ -143,4 +150,11 @@ internal sealed class NodeView(string nodeId)
             }
         }
     }
+
+    private IPAddress? DestinationOf(NodeEntry node) => (Path, Encryption) switch
+    {
+        (null, _) => null,
+        (_, >= EncryptionPhase.Send) => InnerAddressOf(node),
+        ({ } path, _) => Addresses.Parse([node.TunnelAddress]).OfFamily(path.IsIPv6),
+    };
 }

@@ -62,6 +62,11 @@ internal static class RoutePlan
         {
             return [new(RouteAddress.Of(task.TaskId, port), peer.Mark)];
         }
+        if (view.Encryption >= EncryptionPhase.Send)
+        {
+            throw new IOException(
+                "traffic between nodes is encrypted, and the router's node or the task's node cannot take part; see swarmctl cluster status");
+        }
         return host.Length > 0 ? Direct(host) : throw new IOException(
             view.Path is null
                 ? "the router's node has no data path, which it needs to reach containers on other nodes; `swarmctl node inspect` shows why"

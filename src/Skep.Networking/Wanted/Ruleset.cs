@@ -27,6 +27,7 @@ internal static class Ruleset
     public static IReadOnlyList<(string Name, string Declaration)> Sets { get; } =
     [
         Set("uplink", "ifname"),
+        Set("vpn_tunnel_ports", "inet_service"),
         Set("own_tunnel_port", "inet_service"),
         Set("tunnel_ports", "inet_service"),
         Set("same_bridge", "ifname . ifname"),
@@ -250,6 +251,8 @@ internal static class Ruleset
         ]),
         ("postrouting", "type filter hook postrouting priority -150",
         [
+            // Without the VPN's link, the default route would carry the tunnels in plain text.
+            $"udp dport @vpn_tunnel_ports oifname != @uplink oifname != {OwnLinks} fib saddr type local drop",
             $"oifname {Transit} tcp flags & syn == syn tcp option maxseg size set rt mtu",
 
             // A peer's mark would route the tunnel's own packet into the tunnel again.

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using Skep.Networking.Model;
+using Skep.V1;
 
 namespace Skep.Networking.Wanted;
 
@@ -46,11 +47,18 @@ internal static class TransitPlan
             yield return new Demand(IPv6: false);
             yield return TransitSetting.ChecksSourceByMark;
         }
-        yield return new Element($"peers{IPFamily.Of(endpoint.Address)}", $"{endpoint.Address}");
+        foreach (IPAddress source in SourcesOf(peer, view.Encryption))
+        {
+            yield return new Element($"peers{IPFamily.Of(source)}", $"{source}");
+        }
         yield return new Element("tunnel_ports", $"{endpoint.Port}");
+        if (view.Path is { IsVpn: true })
+        {
+            yield return new Element("vpn_tunnel_ports", $"{endpoint.Port}");
+        }
         yield return new Element("peer_marks", mac.Text(), $"{mark}");
         yield return new Forwarding(Reserved.TransitLink, mac, endpoint);
-        foreach (IPAddress own in Addresses.Parse(peer.Entry.Addresses).Append(endpoint.Address))
+        foreach (IPAddress own in Addresses.Parse([.. peer.Entry.Addresses, peer.Entry.TunnelAddress]))
         {
             yield return new Element($"peer_addresses{IPFamily.Of(own)}", $"{own} . {peer.TransitAddress(own.IsIPv6())}");
         }
@@ -62,9 +70,22 @@ internal static class TransitPlan
         }
     }
 
-    /// <summary>Where the tunnels' packets come from. Behind NAT, routing chooses the address.</summary>
-    public static IPEndPoint LocalEnd(NodeView view, DataPath path) =>
-        new(view.Host.Has(path.Address) ? path.Address : IPFamily.Of(path.Address).Any, path.Port);
+    /// <summary>Where the tunnels' packets come from. Behind NAT and with WireGuard, routing chooses the address.</summary>
+    public static IPEndPoint LocalEnd(NodeView view, DataPath path)
+    {
+        // A tunnel has one address family, and the addresses inside WireGuard are IPv4.
+        if (view.Encryption >= (path.IsIPv6 ? EncryptionPhase.Send : EncryptionPhase.Prepare))
+        {
+            return new(IPAddress.Any, path.Port);
+        }
+        return new(view.Host.Has(path.Address) ? path.Address : IPFamily.Of(path.Address).Any, path.Port);
+    }
+
+    // During a switch, the peer may be one phase ahead or behind, and routing chooses among its addresses.
+    private static IPAddress[] SourcesOf(Peer peer, EncryptionPhase encryption) =>
+        encryption is EncryptionPhase.Off or EncryptionPhase.Require
+            ? [peer.Endpoint.Address]
+            : Addresses.Parse([.. peer.Entry.Addresses, peer.Entry.TunnelAddress, peer.Entry.Wireguard?.Address ?? ""]);
 
     // The engine names a network's bridge after the first 12 digits of its ID.
     private static bool IsEngineBridge(string link) =>

@@ -30,9 +30,9 @@ internal sealed class WantedState(string nodeId)
     /// <summary>The result as of the last <see cref="Commit"/>.</summary>
     public Claims Objects { get; } = new();
 
-    public void SetDataPath(DataPath? path)
+    public void SetDataPath(DataPath? path, EncryptionPhase encryption = EncryptionPhase.Off)
     {
-        View.Path = path;
+        (View.Path, View.Encryption) = (path, encryption);
         InvalidateAll();
     }
 

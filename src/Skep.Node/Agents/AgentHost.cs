@@ -115,7 +115,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
                 EngineLabels = () =>
                 [
                     .. NodeAgent.DisplayLabels, .. _upgrade.Labels, .. NodeServices.Labels(options), .. _dataPath.State.Labels,
-                    .. edge?.Labels ?? [], .. HostAccessFlag.Labels(options.AllowHostAccess),
+                    .. edge?.Labels ?? [], .. Agent.Network.EncryptionLabels, .. HostAccessFlag.Labels(options.AllowHostAccess),
                     new(NodeTraits.DiskLabel, disk), new(SkepMark.EngineLabel, SkepMark.Version),
                     new(SkepMark.BootLabel, Linux.BootId.OfMachine),
                 ],
@@ -124,6 +124,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
                 IsRouter = RouterFlags.IsEnabled(options.ServiceFlags),
                 NodeId = () => source.Current.NodeId,
                 OwnPorts = OwnPorts.Of(options),
+                WireGuardPort = options.WireGuardPort,
                 OnPorts = _feed is null ? null : _feed.SetPorts,
                 Random = random,
                 Time = time,
@@ -220,6 +221,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
             _dataPath.Resume(earlier);
         }
         await _dataPath.RefreshAsync(ct);
+        await _agent.Network.ProbeEncryptionAsync();
         if (_options.DataPathAddress == DataPathFlags.None)
         {
             await TryCleanUpAsync(GiveUpDataPathAsync, ct);
@@ -319,6 +321,9 @@ internal sealed partial class AgentHost : IAsyncDisposable
         if (!changes.RootCa.IsEmpty)
         {
             var root = RootCa.FromBundle(changes.RootCa.Span);
+
+            // A saved root that has not issued the node's certificate would keep the node from starting.
+            _source.Current.WithRoot(root, _time.GetUtcNow());
             NodeIdentityStore.SaveRoot(_state, root);
             _source.ReplaceRoot(root, _time.GetUtcNow());
         }

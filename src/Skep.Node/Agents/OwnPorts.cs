@@ -17,6 +17,7 @@ internal static class OwnPorts
             [new(Gossip, IsUdp: false)] = "the gossip of Docker Engines",
             [new(Gossip, IsUdp: true)] = "the gossip of Docker Engines",
             [new(options.DataPathPort, IsUdp: true)] = "--data-path-port",
+            [new(options.WireGuardPort, IsUdp: true)] = "--wireguard-port",
             [new(ListenAddress.Parse(options.RemoteApi, "--listen-remote-api").Port, IsUdp: false)] = "--listen-remote-api",
         };
         foreach (ServicePort port in NodeServices.Ports(options.ServiceFlags))

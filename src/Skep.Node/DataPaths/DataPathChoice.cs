@@ -8,6 +8,9 @@ namespace Skep.Node.DataPaths;
 /// <summary>Chooses the address of a node's tunnels, and the link that carries them. Pure.</summary>
 internal static class DataPathChoice
 {
+    // The smallest packet that every IPv4 host must accept, in a tunnel over IPv6.
+    private const int MinUplinkMtu = 576 + 70;
+
     private const string Example = "start swarmd with --data-path-addr ADDRESS";
 
     public static DataPathState Choose(DataPathFacts facts)
@@ -36,10 +39,16 @@ internal static class DataPathChoice
             return DataPathState.Unavailable($"this machine has neither the address {address} nor a default route; {Example}");
         }
 
+        if (uplink.Mtu < MinUplinkMtu)
+        {
+            return DataPathState.Unavailable($"{uplink.Name} has MTU {uplink.Mtu}, and tunnels need {MinUplinkMtu}; raise it, or {Example}");
+        }
+
         IEnumerable<IPAddress> others = facts.Links.Where(static link => link.IsUplink).SelectMany(static link => link.Addresses)
             .Where(other => !other.Equals(address)).Distinct()
             .OrderBy(static other => other.IsIPv6()).ThenBy(static other => $"{other}", StringComparer.Ordinal);
-        return new(new DataPath(address, facts.Port, uplink.Name, uplink.Mtu), string.Join(',', others.Take(DataPathLabels.MaxAddresses)));
+        var path = new DataPath(address, facts.Port, uplink.Name, uplink.Mtu) { IsVpn = uplink.IsVpn };
+        return new(path, string.Join(',', others.Take(DataPathLabels.MaxAddresses)));
     }
 
     private static IPAddress? Detect(DataPathFacts facts)
@@ -104,6 +113,9 @@ internal sealed record DataPathFacts
 /// <summary>A network interface, and its addresses that are neither link-local nor temporary.</summary>
 internal sealed record MachineLink(string Name, int Mtu, IReadOnlyList<IPAddress> Addresses, bool HasDefaultRoute = false)
 {
+    /// <inheritdoc cref="DataPath.IsVpn"/>
+    public bool IsVpn { get; init; }
+
     public bool IsLoopback => Name == "lo";
 
     /// <summary>Whether other machines may reach this one through it.</summary>

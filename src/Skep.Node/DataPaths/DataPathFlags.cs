@@ -3,7 +3,7 @@ using Skep.Node.Addresses;
 
 namespace Skep.Node.DataPaths;
 
-/// <summary>Validates <c>--data-path-addr</c> and <c>--data-path-port</c>.</summary>
+/// <summary>Validates <c>--data-path-addr</c>, <c>--data-path-port</c> and <c>--wireguard-port</c>.</summary>
 internal static class DataPathFlags
 {
     /// <summary>The address that turns the data path off.</summary>
@@ -20,6 +20,13 @@ internal static class DataPathFlags
         if (options.DataPathPort is < FirstPort or > LastPort)
         {
             throw new NodeStartException($"--data-path-port {options.DataPathPort}: expected a port from {FirstPort} to {LastPort}");
+        }
+
+        if (options.WireGuardPort is < FirstPort or > IPEndPoint.MaxPort || options.WireGuardPort == options.DataPathPort)
+        {
+            throw new NodeStartException(
+                $"--wireguard-port {options.WireGuardPort}: expected a port from {FirstPort} to {IPEndPoint.MaxPort}, other than "
+                + "--data-path-port");
         }
 
         if (options.DataPathAddress is { } text && !(AddressIn(text) is { } address ? IsUnicast(address) : IsLinkName(text)))

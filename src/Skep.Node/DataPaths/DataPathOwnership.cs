@@ -22,6 +22,16 @@ internal static class DataPathOwnership
             WholeFile.Write(
                 PathIn(stateDirectory),
                 Encoding.UTF8.GetBytes($"1 {state.Endpoint} {path.Uplink} {path.UplinkMtu} {state.OtherAddresses}"));
+
+            // A file of its own, because earlier releases reject a further field.
+            if (path.IsVpn)
+            {
+                WholeFile.Write(VpnMarkIn(stateDirectory), []);
+            }
+            else
+            {
+                File.Delete(VpnMarkIn(stateDirectory));
+            }
         }
     }
 
@@ -30,7 +40,7 @@ internal static class DataPathOwnership
         File.Exists(PathIn(stateDirectory))
         && File.ReadAllText(PathIn(stateDirectory)).Split(' ') is ["1", var address, var uplink, var size, var others]
         && IPEndPoint.TryParse(address, out IPEndPoint? endpoint) && int.TryParse(size, CultureInfo.InvariantCulture, out int mtu)
-            ? new(new DataPath(endpoint.Address, endpoint.Port, uplink, mtu), others)
+            ? new(new DataPath(endpoint.Address, endpoint.Port, uplink, mtu) { IsVpn = File.Exists(VpnMarkIn(stateDirectory)) }, others)
             : null;
 
     /// <summary>Removes the links, rules and routes of the data path, if this node was the last to have it.</summary>
@@ -51,4 +61,6 @@ internal static class DataPathOwnership
     }
 
     private static string PathIn(string stateDirectory) => Path.Combine(stateDirectory, "worker", "data-path");
+
+    private static string VpnMarkIn(string stateDirectory) => PathIn(stateDirectory) + "-is-vpn";
 }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Skep.Networking.Kernel;
 using Skep.Networking.Model;
 using Skep.Node.Addresses;
 
@@ -113,6 +114,7 @@ internal static class DataPathProbe
             .. Table("if_inet6").Where(static row => (Convert.ToInt32(row[4], 16) & TemporaryAddressFlag) != 0)
                 .Select(static row => new IPAddress(Convert.FromHexString(row[0]))),
         ];
+        Dictionary<string, LinkFacts> kernel = LinkFacts.Read();
         return
         [
             .. from link in MachineInterfaces.List()
@@ -120,8 +122,11 @@ internal static class DataPathProbe
                let properties = link.GetIPProperties()
                let addresses = properties.UnicastAddresses.Select(static unicast => unicast.Address)
                    .Where(a => !a.IsIPv6LinkLocal && a.GetAddressBytes() is not [169, 254, _, _] && !temporary.Contains(a)).ToList()
-               where addresses.Count > 0
-               select new MachineLink(link.Name, properties.GetIPv4Properties().Mtu, addresses, link.Name == defaultLink),
+               where addresses.Count > 0 && kernel.ContainsKey(link.Name)
+               select new MachineLink(link.Name, kernel[link.Name].Mtu, addresses, link.Name == defaultLink)
+               {
+                   IsVpn = !kernel[link.Name].HasHardwareAddress,
+               },
         ];
     }
 

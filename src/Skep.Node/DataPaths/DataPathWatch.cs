@@ -56,6 +56,11 @@ internal sealed partial class DataPathWatch(
             }
             _failures = facts.Failures;
             next = DataPathChoice.Choose(facts);
+            if (current is { IsVpn: true } && next.Path is { IsVpn: false } plain && !IsChosenByFlag(facts, plain))
+            {
+                next = DataPathState.Unavailable(
+                    $"the tunnels stay on the VPN's link {current.Uplink}, which is missing; restore it, or set --data-path-addr");
+            }
             if (current is null && next.Path is not null && await acquire(ct) is { } why)
             {
                 next = DataPathState.Unavailable(why);
@@ -91,6 +96,9 @@ internal sealed partial class DataPathWatch(
         }
         changed(next);
     }
+
+    private static bool IsChosenByFlag(DataPathFacts facts, DataPath path) =>
+        facts.Flag is not null && facts.LinkWith(path.Address) is not null;
 
     private void Report(string reason)
     {

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -72,6 +73,7 @@ internal sealed class ManagerServer : IAsyncDisposable
             {
                 listen.Protocols = HttpProtocols.Http2;
                 listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(tls.ForRemoteApi()) });
+                listen.Use(next => connection => ServeWhileTrustedAsync(connection, tls, next));
                 listen.Use(consensus.Middleware());
                 listen.Use(relays.Middleware());
                 listen.UseAssumedHttp2();
@@ -104,6 +106,14 @@ internal sealed class ManagerServer : IAsyncDisposable
         await _app.StopAsync(timeout.Token);
         await _app.DisposeAsync();
         _forwarder.Dispose();
+    }
+
+    private static async Task ServeWhileTrustedAsync(ConnectionContext connection, ServerTls tls, ConnectionDelegate next)
+    {
+        using IDisposable? watch = connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is { } certificate
+            ? tls.WatchPeer(certificate, () => connection.Abort(new("the root CA that has issued its certificate was replaced")))
+            : null;
+        await next(connection);
     }
 
     private static void Limit(KestrelServerOptions kestrel)

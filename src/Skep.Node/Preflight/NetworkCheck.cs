@@ -16,4 +16,8 @@ internal static class NetworkCheck
             CheckLevel.Warning,
             $"this node cannot run tasks on overlay networks, and its published ports reach only its own tasks: {state.Why}"),
     };
+
+    /// <summary>Encryption is optional, so this is no warning. A node that needs it and lacks it reports a problem of its own.</summary>
+    public static CheckResult WithEncryption(CheckResult result, string? whyUnavailable) =>
+        whyUnavailable is null ? result : result with { Text = $"{result.Text}. They cannot be encrypted: {whyUnavailable}" };
 }

@@ -161,7 +161,16 @@ public static class PreflightRun
             _ => (await DataPathNeedsProbe.ReadAsync(options.DataPathPort, NodeExecutors.EngineSocket(options.EngineAddress), ct))
                 .WhyUnmet(options.DataPathPort),
         };
-        return NetworkCheck.Decide(why is null ? state : DataPathState.Unavailable(why));
+        CheckResult result = NetworkCheck.Decide(why is null ? state : DataPathState.Unavailable(why));
+        return state.Path is null || why is not null ? result : NetworkCheck.WithEncryption(result, await WhyNoWireGuardAsync(options));
+    }
+
+    private static async Task<string?> WhyNoWireGuardAsync(NodeOptions options)
+    {
+        bool hasLink = MachineInterfaces.List().Any(static link => link.Name == Networking.Model.Reserved.WireGuardLink);
+        return !hasLink && DataPathNeedsProbe.IsBound(options.WireGuardPort)
+            ? $"UDP port {options.WireGuardPort} is in use; choose another with --wireguard-port"
+            : (await Networking.Encryption.WireGuardSupport.ProbeAsync()).WhyMissing;
     }
 
     private static CheckResult Disk(PreflightFacts run, CancellationToken ct)

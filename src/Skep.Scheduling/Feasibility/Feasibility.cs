@@ -138,7 +138,7 @@ public static class Feasibility
 
     private static FeasibilityFilters FirstNetworkFailure(TaskRequirements task, Node node, FeasibilityFilters look)
     {
-        if ((look & FeasibilityFilters.Network) != 0 && task.UnsupportedNetwork is not null && SkepMark.IsOn(node))
+        if ((look & FeasibilityFilters.Network) != 0 && SkepMark.IsOn(node) && !ProvidesNetworks(task, node))
         {
             return FeasibilityFilters.Network;
         }
@@ -149,7 +149,11 @@ public static class Feasibility
         return (look & FeasibilityFilters.DataPath) != 0 && LacksDataPath(node) ? FeasibilityFilters.DataPath : FeasibilityFilters.None;
     }
 
-    private static bool LacksDataPath(Node node) => SkepMark.IsOn(node) && DataPathLabels.EndpointOf(node) is null;
+    private static bool ProvidesNetworks(TaskRequirements task, Node skepNode) => task.UnsupportedNetwork is null
+        && (task.EncryptedNetwork is null || EncryptionLabels.AppliedBy(skepNode).Phase == V1.EncryptionPhase.Require);
+
+    private static bool LacksDataPath(Node node) =>
+        SkepMark.IsOn(node) && (DataPathLabels.EndpointOf(node) is null || EncryptionLabels.IsCutOff(node));
 
     private static bool HasResources(TaskRequirements task, NodeState node)
     {

@@ -11,6 +11,10 @@ internal static class NetworkReport
     /// <summary>Describes the failure of one of <see cref="FeasibilityFilters.Networks"/>.</summary>
     public static FeasibilityFailure Describe(FeasibilityFilters filter, TaskRequirements task, Node node)
     {
+        if (filter == FeasibilityFilters.Network && task is { UnsupportedNetwork: null, EncryptedNetwork: { } encrypted })
+        {
+            return new(filter, $"network {encrypted.Name} is encrypted", "a node that encrypts its traffic", "a Skep node that does not");
+        }
         if (filter == FeasibilityFilters.Network)
         {
             RequiredNetwork unsupported = task.UnsupportedNetwork!;
@@ -27,7 +31,8 @@ internal static class NetworkReport
             string required = NameOf(other.InUseOn);
             return new(filter, $"network {other.Name} is in use on {required}s", $"a {required}", $"a {NameOf(kind)}");
         }
-        string why = DataPathLabels.ValueOf(node, DataPathLabels.Unavailable);
+        string why = DataPathLabels.ValueOf(
+            node, DataPathLabels.EndpointOf(node) is null ? DataPathLabels.Unavailable : EncryptionLabels.Unavailable);
         return new(
             filter,
             task.Networks.Count > 0 ? $"overlay network {task.Networks[0].Name}" : "label skep.uses",
@@ -44,6 +49,10 @@ internal static class NetworkReport
         if (task is { RuntimeKind: not null, UnsupportedNetwork: { } refused })
         {
             return $"Detach the service from the network with --network-rm {refused.Name}, or run it in a container.";
+        }
+        if (filter == FeasibilityFilters.Network && task.UnsupportedNetwork is null)
+        {
+            return $"Encrypt the traffic between nodes: {Specs.OverlayNetworks.EncryptCommand}.";
         }
         if (filter == FeasibilityFilters.DataPath)
         {

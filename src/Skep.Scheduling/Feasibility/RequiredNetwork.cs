@@ -19,6 +19,9 @@ public enum NodeKind
 /// <param name="WhyUnsupported">Why Skep nodes cannot attach the task to it; null if they can.</param>
 public sealed record RequiredNetwork(string Id, string Name, string? WhyUnsupported)
 {
+    /// <summary>Whether a Skep node provides it only while the node requires encryption.</summary>
+    public bool IsEncrypted { get; init; }
+
     /// <summary>The kind of node that has its tasks; null if it has none.</summary>
     public NodeKind? InUseOn { get; init; }
 

@@ -46,6 +46,7 @@ public sealed class TaskRequirements
         }
         Networks = task.Networks.Count == 0 ? [] : NetworksOf(task, spec);
         UnsupportedNetwork = Networks.FirstOrDefault(static n => n.WhyUnsupported is not null);
+        EncryptedNetwork = Networks.FirstOrDefault(static n => n.IsEncrypted);
         Plugins = PluginsOf(task, spec);
         NeedsEngine = spec.RuntimeCase == TaskSpec.RuntimeOneofCase.Container;
         RuntimeKind = spec.RuntimeCase == TaskSpec.RuntimeOneofCase.Generic ? spec.Generic.Kind : null;
@@ -106,6 +107,9 @@ public sealed class TaskRequirements
 
     /// <summary>A network that Skep nodes cannot attach it to, or null.</summary>
     public RequiredNetwork? UnsupportedNetwork { get; }
+
+    /// <summary>One of its networks that is encrypted, or null.</summary>
+    public RequiredNetwork? EncryptedNetwork { get; }
 
     /// <summary>Whether it has the label <c>skep.uses</c>, which needs a data path.</summary>
     public bool UsesBuiltInServices { get; }
@@ -189,7 +193,10 @@ public sealed class TaskRequirements
             .Select(n => new RequiredNetwork(
                 n.Id,
                 n.Spec?.Annotations?.Name ?? n.Id,
-                spec.Generic is null ? OverlayNetworks.WhyUnsupported(n) : "only containers can attach to it")),
+                spec.Generic is null ? OverlayNetworks.WhyUnsupported(n) : "only containers can attach to it")
+            {
+                IsEncrypted = OverlayNetworks.IsEncrypted(n),
+            }),
     ];
 
     private static List<RequiredPlugin> PluginsOf(SwarmTask task, TaskSpec spec)
@@ -234,7 +241,8 @@ public sealed class TaskRequirements
             };
         }
         StringBuilder key = new StringBuilder(NeedsEngine ? "E" : "").Append(HasIngressPort ? "I" : "")
-            .Append(Networks.Count == 0 ? "" : UnsupportedNetwork is null ? "N" : "U").Append('\n').Append(RuntimeKind);
+            .Append(Networks.Count == 0 ? "" : UnsupportedNetwork is null ? "N" : "U").Append(EncryptedNetwork is null ? "" : "W")
+            .Append('\n').Append(RuntimeKind);
         foreach (Constraint c in Constraints)
         {
             key.Append("\nC").Append(c.Key).Append(c.Equal ? "==" : "!=").Append(c.Value);

@@ -46,6 +46,7 @@ internal static class ClusterCommands
         CommandFactory.Make("ls", "List clusters", ListAsync, Filter, Quiet),
         ClusterMarkDownCommand.Make(),
         ClusterFinalizeCommand.Make(),
+        ClusterRotateCaCommand.Make(),
         ClusterStatusCommand.Make(),
         ClusterUnlockCommand.Make(),
         ClusterUpgradeCommand.Make(),
@@ -63,6 +64,7 @@ internal static class ClusterCommands
                 RotateUnlockKey,
                 Silence,
                 TaskHistory,
+                .. EncryptionFlags.All,
                 .. RoutingFlags.All,
             ]));
 
@@ -137,6 +139,7 @@ internal static class ClusterCommands
                 return (await s.Control.UpdateClusterAsync(request, cancellationToken: ct)).Cluster;
             },
             cluster => rotation.Equals(new KeyRotation()) && cluster.Spec.Equals(wanted));
+        await (EncryptionFlags.All.Any(s.Has) ? EncryptionFlags.ApplyAsync(s, ct) : Task.CompletedTask);
         s.Output.WriteLine(
             rotation.WorkerJoinToken ? updated.RootCa.JoinTokens.Worker
             : rotation.ManagerJoinToken ? updated.RootCa.JoinTokens.Manager

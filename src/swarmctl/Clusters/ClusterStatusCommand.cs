@@ -25,6 +25,7 @@ internal static class ClusterStatusCommand
         status.Workload = status.HasQuorum ? await WorkloadSection.ReadAsync(s, ct) : null;
         status.FullDisks = await DisksSection.ReadAsync(s, status, ct);
         status.NodeLoss = await NodeLossSection.ReadAsync(s, status, ct);
+        status.Encryption = await EncryptionSection.ReadAsync(s, status, ct);
         s.ExitCode = s.Flags.GetValue(Check) ? StatusVerdict.ExitCodeOf(status) : 0;
         if (s.Json)
         {
@@ -72,6 +73,7 @@ internal static class ClusterStatusCommand
             ProblemsSection.Write(s.Output, "Alerts", workload.AlertProblems);
             NodeLossSection.Write(s.Output, status.NodeLoss);
         }
+        EncryptionSection.Write(s.Output, status.Encryption);
         DisksSection.Write(s.Output, status.FullDisks);
         if (status.Silence is { } silence)
         {

@@ -48,7 +48,8 @@ internal static class CommonFlags
         [.. (s.Flags.GetValue(flag) ?? []).SelectMany(given => Settings.Parse(given, flag.Name, CsvLine.Split))];
 
     /// <summary>The <c>key=value</c> pairs of a list flag.</summary>
-    public static Dictionary<string, string> Labels(this Session s, Option<string[]> flag) => (s.Flags.GetValue(flag) ?? [])
+    public static Dictionary<string, string> Labels(this Session s, Option<string[]> flag, string? bareKey = null) =>
+        (s.Flags.GetValue(flag) ?? []).Select(pair => pair == bareKey ? pair + "=" : pair)
         .SelectMany(given => Settings.Parse(given, flag.Name, PairList.ParseLabels))
         .GroupBy(label => label.Key).ToDictionary(same => same.Key, same => same.Last().Value);
 

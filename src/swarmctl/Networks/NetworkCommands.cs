@@ -76,7 +76,8 @@ internal static class NetworkCommands
         if (s.Has(Driver) || s.Has(Opts))
         {
             // Managers reject options without a driver's name; this is the driver that they use by default.
-            spec.DriverConfig = new() { Name = s.Flags.GetValue(Driver) ?? OverlayNetworks.Driver, Options = { s.Labels(Opts) } };
+            Dictionary<string, string> options = s.Labels(Opts, bareKey: "encrypted");
+            spec.DriverConfig = new() { Name = s.Flags.GetValue(Driver) ?? OverlayNetworks.Driver, Options = { options } };
         }
         spec.Ipam = Ipam(s);
         s.Output.WriteLine(

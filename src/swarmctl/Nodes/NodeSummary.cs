@@ -74,8 +74,8 @@ internal static class NodeSummary
         }
         text.LineIf("Engine Version", engine.EngineVersion);
 
-        // That label is a sentence, and has its own line.
-        string labels = Pairs(engine.Labels.Where(static l => l.Key != DataPathLabels.Unavailable));
+        // Those labels are sentences, which are shown where they matter.
+        string labels = Pairs(engine.Labels.Where(static l => l.Key is not (DataPathLabels.Unavailable or EncryptionLabels.Unavailable)));
         return labels.Length > 0 ? text.Line("Engine Labels\t: " + labels) : text;
     }
 

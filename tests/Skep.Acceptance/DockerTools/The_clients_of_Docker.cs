@@ -113,7 +113,9 @@ public sealed class The_clients_of_Docker(DockerHost host) : IClassFixture<Docke
         string token = await DockerAsync("swarm join-token --quiet --rotate worker");
         Assert.Equal($"{await c.Skep.WorkerTokenAsync()}\n", token);
         Assert.Contains($"Retention Limit: {version}", await DockerAsync("info"), StringComparison.Ordinal);
-        Assert.Contains("cannot be replaced", (await host.RunAsync(_docker, ["swarm", "ca", "--rotate"])).Errors, StringComparison.Ordinal);
+        string root = await DockerAsync("swarm ca");
+        await DockerAsync("swarm ca --rotate --quiet");
+        Assert.NotEqual(root, await DockerAsync("swarm ca"));
         Assert.Contains("already part of a swarm", (await host.RunAsync(_docker, ["swarm", "init"])).Errors, StringComparison.Ordinal);
     }
 

@@ -30,4 +30,7 @@ internal static partial class CertificateLog
 
     [LoggerMessage(3109, LogLevel.Warning, "node {NodeId} at {Address} uses a join token to renew a certificate valid until {NotAfter:u}")]
     public static partial void ExpiredRenewed(ILogger logger, string nodeId, string address, DateTimeOffset notAfter);
+
+    [LoggerMessage(3110, LogLevel.Warning, "replaced the root CA with {Digest}, and the join tokens. Earlier backups have the old one")]
+    public static partial void RootReplaced(ILogger logger, string digest);
 }

@@ -60,6 +60,9 @@ public static class OwnCertificate
         byte[] keyPem = Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem());
         byte[] certificate = root.Sign(
             SigningRequest.Create(key), own.NodeId, NodeRole.Manager, own.ClusterId, ClusterObject.CertificateExpiry(cluster), now, hosts);
-        return (NodeIdentity.Create(certificate, keyPem, own.Root, now), keyPem);
+
+        // After a rotation, clients that know only the former root can follow this intermediate, as with the node's own certificate.
+        byte[] chain = cluster.RootCa.RootRotation is null ? [.. certificate, .. own.IntermediatesPem] : certificate;
+        return (NodeIdentity.Create(chain, keyPem, own.Root, now), keyPem);
     }
 }

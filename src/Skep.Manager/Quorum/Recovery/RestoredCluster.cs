@@ -85,6 +85,7 @@ public sealed record RestoredCluster(
                 Worker = JoinToken.Generate(root, cluster.Fips).ToString(),
                 Manager = JoinToken.Generate(root, cluster.Fips).ToString(),
             },
+            LastForcedRotation = cluster.RootCa?.LastForcedRotation ?? 0,
         };
 
         // Engines of the old cluster must not be able to decrypt the new cluster's traffic.

@@ -60,18 +60,13 @@ internal static class ClusterRules
         return nanoseconds;
     }
 
-    /// <summary>Rejects a spec that requests another root CA.</summary>
+    /// <summary>Rejects a spec that requests a CA that the managers cannot sign with.</summary>
     public static void CheckRoot(Cluster cluster, ClusterSpec wanted)
     {
         CAConfig config = wanted.CaConfig ?? new();
         if (!config.SigningCaKey.IsEmpty && config.SigningCaCert.IsEmpty)
         {
             throw Refusal.Invalid("if a signing CA key is provided, the signing CA cert must also be provided");
-        }
-        if (!config.SigningCaCert.IsEmpty || config.ForceRotate != (cluster.RootCa?.LastForcedRotation ?? 0))
-        {
-            throw Refusal.Unimplemented(
-                "the root CA cannot be replaced yet: this version keeps the root CA that the cluster was created with");
         }
         if (config.ExternalCas.Count > 0 && !config.ExternalCas.Equals(cluster.Spec?.CaConfig?.ExternalCas))
         {

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Skep.Identity.Certificates;
 using Skep.Identity.Tokens;
 using Skep.Manager.Certificates;
+using Skep.Store;
 
 namespace Skep.Manager.Control;
 
@@ -52,6 +53,7 @@ public sealed partial class ControlService
                 cluster = ToChange(stored, request.ClusterVersion);
                 cluster.Spec = request.Spec.Clone();
                 NodeBlacklist.DropExpired(cluster, _time.GetUtcNow());
+                RotateRoot(tx, cluster);
                 RotateTokens(cluster, request.Rotation ?? new());
                 RotateUnlockKey(cluster, request.Rotation ?? new());
                 tx.Update(cluster);
@@ -62,6 +64,23 @@ public sealed partial class ControlService
     }
 
     private static RpcException ClusterNotFound(string id) => Refusal.NotFound($"cluster {id} not found");
+
+    private void RotateRoot(WriteTransaction tx, Cluster cluster)
+    {
+        CAConfig wanted = cluster.Spec.CaConfig ??= new();
+        if (RootRotations.IsRequested(cluster, wanted))
+        {
+            if (FinalizedRelease.WhyNot(tx, Api.Feature.RootRotation, "replacing the root CA") is { } why)
+            {
+                throw Refusal.Precondition(why);
+            }
+            RootRotations.Begin(cluster.RootCa, wanted, _time);
+        }
+
+        // The key is stored once, with the root.
+        (wanted.SigningCaCert, wanted.SigningCaKey) = (ByteString.Empty, ByteString.Empty);
+        wanted.ForceRotate = cluster.RootCa?.LastForcedRotation ?? 0;
+    }
 
     private void RotateTokens(Cluster cluster, KeyRotation rotation)
     {

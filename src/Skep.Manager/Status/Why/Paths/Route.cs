@@ -77,6 +77,10 @@ internal sealed class Route(PlacedTask source, Destination to, uint port)
                 $"{source.NodeName} cannot send to {peer.NodeName}: {error}",
                 $"See swarmctl node why {source.NodeName}");
         }
+        if (EncryptionLabels.AppliedBy(source.Node).Phase >= EncryptionPhase.Send)
+        {
+            return WithoutWireGuard(peer, TunnelTo(peer, probes));
+        }
         (IPEndPoint near, IPEndPoint far) = (DataPathLabels.EndpointOf(source.Node)!, DataPathLabels.EndpointOf(peer.Node)!);
         string others = silent.Length > 1 ? $", nor from {List(silent.Skip(1).Select(static t => t.NodeName))}" : "";
         return Step(
@@ -142,6 +146,21 @@ internal sealed class Route(PlacedTask source, Destination to, uint port)
                 $"connected to {tasks} on port {port}, but not to the virtual IP {failed}",
                 $"See swarmctl service why {to.Service} and swarmctl node why {source.NodeName}")
             : Step("port", Result.Passed, $"connected to {(VirtualIps.Any() ? "the virtual IP and " : "")}{tasks} on port {port}");
+    }
+
+    private NetworkStep WithoutWireGuard(PlacedTask peer, TunnelProbe probe)
+    {
+        if (Array.Find([source, peer], static t => EncryptionLabels.OfferOf(t.Node) is null) is { } unable)
+        {
+            return Step(
+                "tunnel", Result.Failed, $"traffic is encrypted, and {unable.NodeName} cannot encrypt", "See swarmctl cluster status");
+        }
+        return Step(
+            "tunnel",
+            Result.Failed,
+            $"WireGuard does not connect {source.NodeName} and {peer.NodeName}{(probe.Handshake.Length > 0 ? ": " : "")}{probe.Handshake}",
+            $"Allow UDP to port {EncryptionLabels.OfferOf(peer.Node)!.Port} of {peer.NodeName} and to port "
+            + $"{EncryptionLabels.OfferOf(source.Node)!.Port} of {source.NodeName}. If both are behind NAT, forward the port of one");
     }
 
     private NetworkStep NotListening(string tasks, PlacedTask first, IEnumerable<string> listeners)

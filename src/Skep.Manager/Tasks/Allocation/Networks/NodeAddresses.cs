@@ -17,7 +17,7 @@ internal sealed class NodeAddresses
     public HashSet<Subnet> SubnetsOfSize(int prefixLength) =>
         [.. _nodes.Values.SelectMany(Of).Select(address => Subnet.Parse($"{address}/{prefixLength}")).OfType<Subnet>()];
 
-    private static IEnumerable<IPAddress> Of(Node node) =>
+    public static IEnumerable<IPAddress> Of(Node node) =>
         ((string?[])[node.Status?.Addr, node.ManagerStatus?.Addr, DataPathLabels.ValueOf(node, DataPathLabels.Endpoint)])
             .Select(static text => IPEndPoint.TryParse(text ?? "", out IPEndPoint? endpoint) ? endpoint.Address : null).OfType<IPAddress>()
             .Concat(DataPathLabels.AddressesOf(node, DataPathLabels.Addresses))

@@ -12,6 +12,7 @@ namespace Skep.Manager.Endpoints.Table;
 /// </summary>
 internal sealed class EndpointTable
 {
+    private readonly NodeEntries _nodeEntries;
     private readonly ServiceEntries _serviceEntries;
     private readonly TaskEntries _taskEntries;
     private readonly PortEntries _portEntries;
@@ -30,6 +31,8 @@ internal sealed class EndpointTable
     /// <param name="withdrawn">The tasks that were withdrawn from an earlier table.</param>
     public EndpointTable(IStoreLists objects, ulong index, IEnumerable<string> withdrawn)
     {
+        _nodeEntries = new(Topics, objects, ChangedNodes);
+        _nodeEntries.SetSettings(Encryption.StoredEncryption.Among(objects));
         _portEntries = new(Topics);
         _serviceEntries = new(Topics, _portEntries);
         _taskEntries = new(Topics);
@@ -87,9 +90,13 @@ internal sealed class EndpointTable
     {
         IReadOnlyCollection<string> networks = _networksOfNode.Of(nodeId);
         Topic[] routes = _routeEntries.TopicOf(nodeId) is { } topic ? [topic] : [];
-        return networks.Count + routes.Length == 0 && !HasPorts
-            ? [Topics.Ports]
-            : [Topics.Ports, Topics.Nodes, .. routes, .. networks.Select(id => Topics.OfNetwork(id)!)];
+        Topic[] always = _nodeEntries.Phase is null ? [Topics.Ports] : [Topics.Ports, Topics.Encryption];
+        if (networks.Count + routes.Length == 0 && !HasPorts && _nodeEntries.Phase is null or EncryptionPhase.Off)
+        {
+            return always;
+        }
+        Topic[] peers = _nodeEntries.MustNotKnowPeers(nodeId) ? [] : [Topics.Nodes, .. routes];
+        return [.. always, .. peers, .. networks.Select(id => Topics.OfNetwork(id)!)];
     }
 
     /// <summary>The topics whose entries may send traffic to a task.</summary>
@@ -110,7 +117,10 @@ internal sealed class EndpointTable
                 SetTask(task.Id, exists && IsRelevant(task) ? task : null);
                 break;
             case Node node:
-                SetNode(node, exists ? NodeEntries.Of(node) : null);
+                SetNode(node, hasDataPath: _nodeEntries.SetNode(node, exists));
+                break;
+            case Resource resource:
+                _nodeEntries.SetResource(resource, exists);
                 break;
             case Service service:
                 _serviceEntries.SetService(service.Id, exists ? service : null);
@@ -121,16 +131,15 @@ internal sealed class EndpointTable
         }
     }
 
-    private void SetNode(Node node, NodeEntry? entry)
+    private void SetNode(Node node, bool hasDataPath)
     {
         (string id, bool isDown) = (node.Id, TaskFacts.IsUnreachable(node));
-        Topics.Set(Topics.Nodes, $"node/{id}", entry is null ? null : new() { Node = entry });
         bool hadDataPath = _nodes.Remove(id, out (bool IsDown, NodeDescription?) old);
-        if (entry is not null)
+        if (hasDataPath)
         {
             _nodes[id] = (isDown, node.Description);
         }
-        if (hadDataPath ? entry is null || old.IsDown != isDown : entry is not null)
+        if (hadDataPath != hasDataPath || (hasDataPath && old.IsDown != isDown))
         {
             foreach (string taskId in _tasksOfNode.Of(id).ToArray())
             {

@@ -11,6 +11,9 @@ internal sealed class Topics
     /// <summary>The nodes with a data path.</summary>
     public Topic Nodes { get; } = new();
 
+    /// <summary>The settings for the encryption of traffic, if there are any.</summary>
+    public Topic Encryption { get; } = new();
+
     /// <summary>The published ports, and the nodes that serve them.</summary>
     public Topic Ports { get; } = new();
 
@@ -20,7 +23,7 @@ internal sealed class Topics
     /// <summary>The topics that have changed since the reader last cleared this set.</summary>
     public HashSet<Topic> Changed { get; } = [];
 
-    public int EntryCount => Nodes.Count + Ports.Count + Routes.Count + _networks.Values.Sum(static t => t.Count);
+    public int EntryCount => Nodes.Count + Encryption.Count + Ports.Count + Routes.Count + _networks.Values.Sum(static t => t.Count);
 
     /// <summary>A network's topic; null while it has no entries.</summary>
     public Topic? OfNetwork(string networkId) => _networks.GetValueOrDefault(networkId);

@@ -3,7 +3,9 @@ using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Skep.Router.Balancing;
 using Skep.Router.Forwarding;
+using Skep.Router.Middlewares;
 using Skep.Router.Monitoring;
+using Skep.Router.Requests;
 using Skep.Router.Serving;
 using Skep.Router.Tls;
 using Skep.V1;
@@ -23,6 +25,8 @@ public sealed class HttpRouter : IAsyncDisposable
     private readonly CertificateTable _certificates;
     private readonly Listeners _listeners;
     private readonly RequestHandler _handler;
+    private readonly OutsideServers _outside;
+    private readonly AccessLog? _accessLog;
     private long _reportedAt;
 
     public HttpRouter(RouterOptions options, ILoggerFactory logs)
@@ -32,11 +36,13 @@ public sealed class HttpRouter : IAsyncDisposable
         var log = new RouterLog(logs.CreateLogger<HttpRouter>(), _time);
         var metrics = new RouterMetrics(options.Meter, log);
         _health = new TaskHealthBoard(metrics, log);
-        _table = new RoutingTable(new TaskTable(options, _health), _time, metrics, log);
+        _outside = new OutsideServers(options);
+        _accessLog = options.AccessLog is { } path ? new AccessLog(path, log) : null;
+        _table = new RoutingTable(new TaskTable(options, _health), _outside, _time, metrics, log);
         _certificates = new CertificateTable(_time, log);
         _listeners = new Listeners(options, _certificates, metrics, log);
         var forwarder = new RequestForwarder(_listeners.Forwarder, options, metrics, log);
-        _handler = new RequestHandler(options, _table.Hosts, _challenges, _certificates, _listeners, forwarder, metrics);
+        _handler = new RequestHandler(options, _table, _challenges, _certificates, _listeners, forwarder, metrics, _accessLog);
     }
 
     /// <summary>The bound address, after the start.</summary>
@@ -72,6 +78,18 @@ public sealed class HttpRouter : IAsyncDisposable
         }
     }
 
+    /// <summary>The latest requests to the routes of some services, the oldest first.</summary>
+    public RequestLogResult Find(RequestLogQuery query)
+    {
+        bool IsForHost(LoggedRequest request) => query.Host.Length == 0
+            || (RequestHost.TryParse(request.Host, out RequestHost host) && host.Name.Equals(query.Host, StringComparison.OrdinalIgnoreCase));
+        lock (_gate)
+        {
+            IEnumerable<LoggedRequest> found = _table.RequestsOf(query.ServiceIds).Where(IsForHost).OrderBy(static request => request.Time);
+            return new() { Id = query.Id, Requests = { found.TakeLast(RecentRequests.Capacity) } };
+        }
+    }
+
     /// <summary>The present problems, and the traffic since the last call.</summary>
     public RouterReport TakeReport()
     {
@@ -87,6 +105,7 @@ public sealed class HttpRouter : IAsyncDisposable
                 FailingTasks = { _health.Failing().Take(MaxReportedProblems) },
                 Problems = { _certificates.Problems().Concat(_table.Problems()).Order(StringComparer.Ordinal).Take(MaxReportedProblems) },
             };
+            report.Problems.Add(_accessLog?.Problem is { } problem ? [problem] : []);
             _reportedAt = now;
             return report;
         }
@@ -96,9 +115,11 @@ public sealed class HttpRouter : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _listeners.DisposeAsync();
+        await (_accessLog?.DisposeAsync() ?? default);
         lock (_gate)
         {
             _table.Tasks.WithdrawAll();
+            _outside.Dispose();
         }
     }
 }

@@ -10,10 +10,12 @@ internal sealed record RouterLimits
     public const int HeaderCount = 200;
     public const int Http2Streams = 128;
     public const int MinBodyBytesPerSecond = 100;
+    public const int AuthBodyBytes = 1024 * 1024;
 
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
     public static readonly TimeSpan HoldTimeout = TimeSpan.FromSeconds(10);
     public static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan AuthTimeout = TimeSpan.FromSeconds(30);
     public static readonly TimeSpan SilenceBeforeProbe = TimeSpan.FromSeconds(2);
     public static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
     public static readonly TimeSpan TaskIdleTimeout = TimeSpan.FromSeconds(60);

@@ -13,6 +13,18 @@ public sealed record RouterOptions
     /// <summary>The clients whose <c>X-Forwarded-*</c> headers are believed and passed on.</summary>
     public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
 
+    /// <summary>Whether a connection from a trusted proxy may begin with a header of the PROXY protocol.</summary>
+    public bool AcceptsProxyProtocol { get; init; }
+
+    /// <summary>A path at which the router itself responds for every host, for the checks of a load balancer.</summary>
+    public string? HealthPath { get; init; }
+
+    /// <summary>The file that gets a line for each request.</summary>
+    public string? AccessLog { get; init; }
+
+    /// <summary>Whether only this machine's own processes can reach an address, such as those of its containers.</summary>
+    public Func<IPAddress, bool> IsInternal { get; init; } = static _ => false;
+
     /// <summary>Connects to a port of a task. Throws <see cref="IOException"/> or a socket's exception.</summary>
     public required Func<RouteTaskEntry, int, CancellationToken, ValueTask<Stream>> Connect { get; init; }
 

@@ -121,6 +121,7 @@ public static class CallCatalogue
             nameof(HttpRoutes), static () => HttpRoutes.Descriptor,
             ("List", AtLeader(Narrowed<ListRoutesRequest>(static r => r.AnyLabel))),
             ("Explain", AtLeader(Narrowed<ExplainRouteRequest>(static r => r.AnyLabel))),
+            ("Logs", AtLeader(Narrowed<RouteLogsRequest>(static r => r.AnyLabel))),
             ("GetSettings", Read(Everywhere(View))),
             ("UpdateSettings", Write(Everywhere(Administer)))),
         .. Own(

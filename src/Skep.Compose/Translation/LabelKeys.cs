@@ -31,6 +31,8 @@ internal static class LabelKeys
         // They mean nothing on a container, and changing them there would replace the tasks.
         service.Container.Labels.Remove(SkepLabels.Route.Name);
         service.Container.Labels.Remove(SkepLabels.RouteCertificate.Name);
+        service.Container.Labels.Remove(SkepLabels.RouteMiddlewares.Name);
+        service.Container.Labels.Remove(SkepLabels.RouteTimeout.Name);
         service.Container.Labels.Remove(SkepLabels.Schedule.Name);
         service.Container.Labels.Remove(SkepLabels.TimeZone.Name);
         CronjobLabels.Apply(service);

@@ -31,6 +31,7 @@ public sealed class TrafficArea
         {
             Connected = () => Routers.Connected,
             TrafficOf = Routers.TrafficOf,
+            CollectAsync = Routers.CollectAsync,
             Certificates = SiteCertificateView.Statuses,
         });
         manager.AddLeaderLoops(

@@ -11,6 +11,14 @@ public sealed record WireGuardSupport(string? WhyMissing, bool IsUserspace = fal
         {
             return new("wg is not installed; install the package wireguard-tools");
         }
+        try
+        {
+            await Kernel.Command.RunAsync("wg", ["--version"]);
+        }
+        catch (IOException e)
+        {
+            return new($"wg does not work ({e.Message}); reinstall the package wireguard-tools");
+        }
         if (await WireGuardLink.IsInKernelAsync())
         {
             return new(WhyMissing: null);

@@ -16,16 +16,23 @@ internal sealed class Attempt
     /// <summary>Whether the backend counts it as a request in flight.</summary>
     public bool IsCounted { get; set; }
 
-    public bool HasTimeout { get; private set; }
+    /// <summary>Null for none.</summary>
+    public TimeSpan? Timeout { get; private set; }
+
+    /// <summary>Whether another task may get the request too.</summary>
+    public bool MayRepeat { get; private set; }
+
+    /// <summary>Whether it was canceled in order to be repeated, because the task's node is down.</summary>
+    public bool IsAbandoned { get; private set; }
 
     /// <summary>When it started, or last moved a part of the request's body.</summary>
     public long ProgressAt { get; set; }
 
     public CancellationToken TimedOut => _timeout.Token;
 
-    public void Reset(long now, bool hasTimeout)
+    public void Reset(long now, TimeSpan? timeout, bool mayRepeat)
     {
-        (ProgressAt, HasTimeout) = (now, hasTimeout);
+        (ProgressAt, Timeout, MayRepeat, IsAbandoned) = (now, timeout, mayRepeat, false);
         if (_timeout.IsCancellationRequested)
         {
             _timeout = new CancellationTokenSource();
@@ -34,4 +41,10 @@ internal sealed class Attempt
 
     /// <summary>Runs no callback on the caller's thread.</summary>
     public void TimeOut() => _ = _timeout.CancelAsync();
+
+    public void Abandon()
+    {
+        IsAbandoned = true;
+        TimeOut();
+    }
 }

@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+using System.Text;
 using Skep.V1;
 
 namespace Skep.Router.Balancing;
@@ -8,16 +10,16 @@ namespace Skep.Router.Balancing;
 /// A slow request does not prove that a task is frozen, so silence only starts a probe. One timer, which runs only while there is
 /// something to watch, starts the probes and enforces the timeouts of all requests.
 /// </remarks>
-/// <param name="isRouted">Whether a route still leads to the port. Without one, its failure is neither probed nor reported.</param>
+/// <param name="pool">Without a route to it, a failure is neither probed nor reported.</param>
 /// <param name="recovered">Called when a task that was unreachable accepts connections.</param>
 [SuppressMessage("Design", "CA1001", Justification = "Withdrawing the task closes its connections, once its requests allow it.")]
-internal sealed class Backend(
-    RouteTaskEntry task, int port, RouterOptions options, TaskHealthBoard board, Func<bool> isRouted, Action recovered)
+internal sealed class Backend(RouteTaskEntry task, BackendPool pool, RouterOptions options, TaskHealthBoard board, Action recovered)
 {
     private const int MaxTicksBetweenProbes = 4;
 
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 
+    private readonly int _port = pool.Port.Number;
     private readonly Lock _gate = new();
     private readonly LinkedList<Attempt> _waiting = [];
     private HttpMessageInvoker? _connections;
@@ -31,11 +33,14 @@ internal sealed class Backend(
     public RouteTaskEntry Entry { get; private set; } = task;
 
     /// <summary>The start of its URLs. The authority is the Host header of requests that do not pass on the client's.</summary>
-    public string Origin { get; } = task.HostAddress switch
+    public string Origin { get; } = (pool.Port.IsTls ? "https" : "http") + task.HostAddress switch
     {
-        "" => $"http://127.0.0.1:{port}",
-        string address => address.Contains(':') ? $"http://[{address}]:{port}" : $"http://{address}:{port}",
+        "" => $"://127.0.0.1:{pool.Port.Number}",
+        string address => address.Contains(':') ? $"://[{address}]:{pool.Port.Number}" : $"://{address}:{pool.Port.Number}",
     };
+
+    /// <summary>The value of a sticky cookie that leads here, on every router. It does not reveal the task's ID.</summary>
+    public string StickyId => field ??= Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Entry.TaskId)), 0, 8);
 
     public TaskHealth Health { get; private set; }
 
@@ -69,7 +74,7 @@ internal sealed class Backend(
             _waiting.AddLast(attempt.Node);
             _silentSince ??= attempt.ProgressAt;
             Watch();
-            return _connections ??= new HttpMessageInvoker(TaskConnector.CreatePool(ConnectAsync));
+            return _connections ??= new HttpMessageInvoker(TaskConnector.CreatePool((_, ct) => ConnectAsync(ct), verifiesServer: false));
         }
     }
 
@@ -139,7 +144,7 @@ internal sealed class Backend(
     {
         try
         {
-            Stream stream = await TaskConnector.ConnectAsync(options, Entry, port, ct);
+            Stream stream = await TaskConnector.ConnectAsync(options, Entry, _port, ct);
             lock (_gate)
             {
                 if (Health == TaskHealth.Unreachable)
@@ -162,7 +167,7 @@ internal sealed class Backend(
     private void ResetHealth()
     {
         (Health, _silentSince, _failedProbes) = (TaskHealth.Healthy, null, 0);
-        board.Set(Entry, port, null);
+        board.Set(Entry, _port, null);
     }
 
     private void SetHealth(TaskHealth health, string problem)
@@ -176,13 +181,13 @@ internal sealed class Backend(
         if (health == TaskHealth.Healthy)
         {
             (_failedProbes, _ticksUntilProbe) = (0, 0);
-            board.Log.TaskRecovered(Entry.Name, port);
-            board.Set(Entry, port, null);
+            board.Log.TaskRecovered(Entry.Name, _port);
+            board.Set(Entry, _port, null);
         }
         else
         {
-            board.Log.TaskFailing(Entry.Name, port, problem);
-            board.Set(Entry, port, problem);
+            board.Log.TaskFailing(Entry.Name, _port, problem);
+            board.Set(Entry, _port, problem);
             Watch();
         }
         if (previous == TaskHealth.Unreachable)
@@ -195,18 +200,24 @@ internal sealed class Backend(
 
     private void OnTick()
     {
+        // A node may be down only for the managers, so its requests wait unless another task can take them.
+        bool isReplaced = Entry.IsNodeDown && pool.Choose(avoided: null) is not null;
         long? silentSince;
         lock (_gate)
         {
             long now = options.Time.GetTimestamp();
             foreach (Attempt attempt in _waiting)
             {
-                if (attempt.HasTimeout && options.Time.GetElapsedTime(attempt.ProgressAt, now) >= RouterLimits.ResponseTimeout)
+                if (isReplaced && attempt.MayRepeat)
+                {
+                    attempt.Abandon();
+                }
+                else if (options.Time.GetElapsedTime(attempt.ProgressAt, now) >= attempt.Timeout)
                 {
                     attempt.TimeOut();
                 }
             }
-            if (!isRouted())
+            if (pool.Routes == 0)
             {
                 ResetHealth();
             }
@@ -234,7 +245,7 @@ internal sealed class Backend(
         string problem;
         try
         {
-            (health, problem) = await TaskConnector.ProbeAsync(options, Entry, port);
+            (health, problem) = await TaskConnector.ProbeAsync(options, Entry, pool.Port);
         }
         catch (Exception e)
         {

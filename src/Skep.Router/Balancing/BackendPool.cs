@@ -1,8 +1,12 @@
 namespace Skep.Router.Balancing;
 
+internal readonly record struct TaskPort(int Number, bool IsTls);
+
 /// <summary>The serving tasks of a service on one port.</summary>
-internal sealed class BackendPool(ServiceTasks service, int port)
+internal sealed class BackendPool(ServiceTasks service, TaskPort port)
 {
+    public TaskPort Port => port;
+
     public ServiceTasks Service => service;
 
     /// <summary>The number of routes to this port.</summary>
@@ -15,7 +19,7 @@ internal sealed class BackendPool(ServiceTasks service, int port)
     /// <param name="avoided">Chosen only if no other is as healthy.</param>
     public Backend? Choose(Backend? avoided)
     {
-        Backend[] all = Serving ?? service.Refresh(this, port);
+        Backend[] all = Serving ?? service.Refresh(this);
         if (all.Length <= 1)
         {
             return all.Length == 0 ? null : all[0];
@@ -30,6 +34,19 @@ internal sealed class BackendPool(ServiceTasks service, int port)
             best = IsBetter(next, best, avoided) ? next : best;
         }
         return best;
+    }
+
+    /// <summary>The task that a sticky cookie names, unless it is failing or has stopped serving.</summary>
+    public Backend? Find(string stickyId)
+    {
+        foreach (Backend backend in Serving ?? service.Refresh(this))
+        {
+            if (backend.StickyId == stickyId && backend.Health == TaskHealth.Healthy)
+            {
+                return backend;
+            }
+        }
+        return null;
     }
 
     private static bool IsBetter(Backend a, Backend b, Backend? avoided) =>

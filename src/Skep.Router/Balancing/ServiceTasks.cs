@@ -7,7 +7,7 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, KnownTask> _tasks = [];
-    private readonly Dictionary<int, BackendPool> _pools = [];
+    private readonly Dictionary<TaskPort, BackendPool> _pools = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _held;
     private int _active;
@@ -24,7 +24,7 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
     /// <summary>Returns the new number of requests in flight.</summary>
     public int AddActive(int change) => Interlocked.Add(ref _active, change);
 
-    public BackendPool OnPort(int port)
+    public BackendPool OnPort(TaskPort port)
     {
         lock (_gate)
         {
@@ -36,7 +36,7 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
     {
         lock (_gate)
         {
-            Dictionary<int, Backend> byPort = _tasks.TryGetValue(entry.TaskId, out KnownTask? known) ? known.ByPort : [];
+            Dictionary<TaskPort, Backend> byPort = _tasks.TryGetValue(entry.TaskId, out KnownTask? known) ? known.ByPort : [];
             _tasks[entry.TaskId] = new(entry, byPort);
             foreach (BackendPool pool in _pools.Values)
             {
@@ -79,7 +79,7 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
         }
     }
 
-    public Backend[] Refresh(BackendPool pool, int port)
+    public Backend[] Refresh(BackendPool pool)
     {
         lock (_gate)
         {
@@ -87,13 +87,13 @@ internal sealed class ServiceTasks(RouterOptions options, TaskHealthBoard board)
             [
                 .. from task in _tasks.Values
                    where task.Entry.Serving
-                   select task.ByPort.GetValueOrDefault(port)
-                       ?? (task.ByPort[port] = new Backend(task.Entry, port, options, board, () => pool.Routes > 0, Signal)),
+                   select task.ByPort.GetValueOrDefault(pool.Port)
+                       ?? (task.ByPort[pool.Port] = new Backend(task.Entry, pool, options, board, Signal)),
             ];
         }
     }
 
     private void Signal() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
-    private sealed record KnownTask(RouteTaskEntry Entry, Dictionary<int, Backend> ByPort);
+    private sealed record KnownTask(RouteTaskEntry Entry, Dictionary<TaskPort, Backend> ByPort);
 }

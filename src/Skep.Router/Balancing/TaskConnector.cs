@@ -1,5 +1,9 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Skep.Linux;
 using Skep.V1;
@@ -25,9 +29,12 @@ internal static class TaskConnector
         .ToArray();
 
     /// <summary>A pool of connections that changes nothing in requests and responses.</summary>
-    public static SocketsHttpHandler CreatePool(Func<CancellationToken, ValueTask<Stream>> connect) => new()
+    /// <param name="verifiesServer">False for a task: the router reaches it by its ID, and its certificate is usually self-signed.</param>
+    public static SocketsHttpHandler CreatePool(Func<DnsEndPoint, CancellationToken, ValueTask<Stream>> connect, bool verifiesServer) => new()
     {
-        ConnectCallback = (_, ct) => connect(ct),
+        ConnectCallback = async (context, ct) => await connect(context.DnsEndPoint, ct) is var stream
+            && context.InitialRequestMessage is { Version.Major: 1, RequestUri.Scheme: "http" } ? new TaskStream(stream) : stream,
+        SslOptions = verifiesServer ? new() { CertificateChainPolicy = WithoutDownloads() } : Unverified(),
         UseProxy = false,
         UseCookies = false,
         AllowAutoRedirect = false,
@@ -71,13 +78,16 @@ internal static class TaskConnector
         }
     }
 
-    public static async Task<(TaskHealth Health, string Problem)> ProbeAsync(RouterOptions options, RouteTaskEntry task, int port)
+    public static async Task<(TaskHealth Health, string Problem)> ProbeAsync(RouterOptions options, RouteTaskEntry task, TaskPort port)
     {
         const string Closes = "it closes connections without a response";
         try
         {
-            await using Stream stream = await ConnectAsync(options, task, port, CancellationToken.None);
+            await using Stream plain = await ConnectAsync(options, task, port.Number, CancellationToken.None);
             using var timeout = new CancellationTokenSource(RouterLimits.ProbeTimeout, options.Time);
+            await using SslStream? tls = port.IsTls ? new(plain) : null;
+            await (tls?.AuthenticateAsClientAsync(Unverified(), timeout.Token) ?? Task.CompletedTask);
+            Stream stream = tls ?? plain;
             await stream.WriteAsync(Probe, timeout.Token);
             return await stream.ReadAsync(new byte[1024], timeout.Token) > 0 ? (TaskHealth.Healthy, "") : (TaskHealth.Unresponsive, Closes);
         }
@@ -89,9 +99,24 @@ internal static class TaskConnector
         {
             return (TaskHealth.Unresponsive, "it accepts connections but does not respond; it may be frozen or overloaded");
         }
+        catch (AuthenticationException)
+        {
+            // It has responded, and may need a server name that only requests have.
+            return (TaskHealth.Healthy, "");
+        }
         catch (IOException)
         {
             return (TaskHealth.Unresponsive, Closes);
         }
     }
+
+    [SuppressMessage("Security", "CA5359", Justification = "A task is identified by the path to it.")]
+    private static SslClientAuthenticationOptions Unverified() => new()
+    {
+        RemoteCertificateValidationCallback = static (_, _, _, _) => true,
+        CertificateChainPolicy = WithoutDownloads(),
+    };
+
+    // A certificate's URLs must not make the router connect anywhere.
+    private static X509ChainPolicy WithoutDownloads() => new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck };
 }

@@ -28,21 +28,22 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, RouterOptions o
         WatchedBody? body = null;
         if (http.Features.Get<IHttpRequestBodyDetectionFeature>()!.CanHaveBody)
         {
-            http.Request.Body = body = new WatchedBody(http.Request.Body, relay.Attempt, options.Time);
+            http.Request.Body = body = new WatchedBody(http.Request.Body, http.Request.ContentLength, relay.Attempt, options.Time);
+            WatchedBody.Current = body;
         }
 
         bool mayResend = body is null && Relay.IsIdempotent(http.Request.Method);
         Backend? failed = null;
         for (long now = exchange.StartedAt; ; now = options.Time.GetTimestamp())
         {
-            Backend? backend = Choose(route, failed) ?? await HoldAsync(exchange, route, failed);
+            Backend? backend = (failed is null ? StickyOf(http.Request, route) : null) ?? Choose(route, failed) ?? await HoldAsync(exchange, route, failed);
             if (backend is null)
             {
                 return;
             }
 
             // A gRPC stream may send its headers with its first message, hours later, and has a deadline of its own.
-            relay.Attempt.Reset(now, hasTimeout: !isGrpc);
+            relay.Attempt.Reset(now, isGrpc ? route.Spec.ResponseTimeout?.ToTimeSpan() : route.ResponseTimeout, mayResend);
             if (backend.TryBegin(relay.Attempt) is not { } connections)
             {
                 continue;
@@ -53,9 +54,12 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, RouterOptions o
                 relay.Begin(route, backend, connections);
                 error = await forwarder.SendAsync(
                     http, backend.Origin, relay.Sender, usesHttp2 ? Http2 : Http1, relay, relay.Attempt.TimedOut);
+                await (error == ForwarderError.None && relay.Compressed is { } compressed ? compressed.CompleteAsync() : default);
             }
             finally
             {
+                relay.Compressed?.Dispose();
+                relay.Compressed = null;
                 backend.End(relay.Attempt);
             }
             if (error == ForwarderError.None)
@@ -65,7 +69,8 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, RouterOptions o
 
             Exception? cause = http.GetForwarderErrorFeature()?.Exception;
             bool isUnsent = cause?.InnerException is TaskUnreachableException && body?.IsStarted != true;
-            if (error != ForwarderError.Request || !(isUnsent || (mayResend && IsBrokenConnection(cause))))
+            bool isAbandoned = relay is { Attempt.IsAbandoned: true, TaskStatus: 0 };
+            if (!isAbandoned && (error != ForwarderError.Request || !(isUnsent || (mayResend && IsBrokenConnection(cause)))))
             {
                 Fail(relay, route, backend, error, cause);
                 return;
@@ -91,6 +96,9 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, RouterOptions o
     private static bool IsBrokenConnection(Exception? cause) =>
         cause is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded or HttpRequestError.Unknown }
         && cause.InnerException is IOException;
+
+    private static Backend? StickyOf(HttpRequest request, Route route) =>
+        route.Spec.Sticky is { } sticky && request.Cookies[sticky.Name] is { } id ? route.Backends.Find(id) : null;
 
     // If all tasks are unreachable, a request still tries one of them before it waits.
     private static Backend? Choose(Route route, Backend? failed) =>
@@ -158,7 +166,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, RouterOptions o
             || (error == ForwarderError.RequestBodyDestination && relay.TaskStatus == 0);
         if (isTasksFault)
         {
-            string reason = hasTimedOut ? $"no response in {RouterLimits.ResponseTimeout.TotalSeconds} s" : Describe(cause);
+            string reason = hasTimedOut ? $"no response in {route.ResponseTimeout.TotalSeconds} s" : Describe(cause);
             log.RequestFailed(route.Counters, $"task {backend.Entry.Name}: {reason}");
             if (relay.TaskStatus is > 0 and < 500)
             {
@@ -189,6 +197,5 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, RouterOptions o
     }
 
     // A message can quote what the task sent.
-    private static string Describe(Exception? cause) =>
-        string.Concat((cause?.GetBaseException().Message ?? "").Take(200).Select(static c => char.IsControl(c) ? ' ' : c));
+    private static string Describe(Exception? cause) => HeaderText.Printable(cause?.GetBaseException().Message ?? "");
 }

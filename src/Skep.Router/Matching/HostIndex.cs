@@ -1,3 +1,5 @@
+using Skep.Router.Requests;
+
 namespace Skep.Router.Matching;
 
 /// <summary>The routes by host. It has one writer, and readers take no lock.</summary>
@@ -5,14 +7,15 @@ internal sealed class HostIndex
 {
     private readonly HostMap<Route[]> _routes = new();
 
-    public HostRoutes Find(ReadOnlySpan<char> host)
+    public HostRoutes Find(Exchange exchange)
     {
+        ReadOnlySpan<char> host = exchange.Host.Name;
         Route[]? exact = host.IsEmpty ? null : _routes.Exact(host);
         Route[]? wildcard = _routes.Wildcard(host);
-        return exact is null && wildcard is null
-            ? new HostRoutes(_routes.Exact("") ?? [], [])
-            : new HostRoutes(exact ?? [], wildcard ?? []);
+        return exact is null && wildcard is null ? WithoutHost(exchange) : new HostRoutes(exchange, exact ?? [], wildcard ?? []);
     }
+
+    public HostRoutes WithoutHost(Exchange exchange) => new(exchange, _routes.Exact("") ?? [], []);
 
     /// <summary>Replaces the routes of each host in one step, so that no request sees a wide route without its protected parts.</summary>
     public void Change(List<Route> added, HashSet<Route> removed)

@@ -2,8 +2,8 @@ using Skep.Router.Requests;
 
 namespace Skep.Router.Matching;
 
-/// <summary>The routes that can serve one host: its own, then those of a wildcard, each in the order of precedence.</summary>
-internal readonly struct HostRoutes(Route[] own, Route[] wildcard)
+/// <summary>The routes that can serve the host of a request: its own, then those of a wildcard, each in the order of precedence.</summary>
+internal readonly struct HostRoutes(Exchange exchange, Route[] own, Route[] wildcard)
 {
     /// <param name="path">Normalized, in the client's encoding.</param>
     public Route? Match(string path, bool isTls) => First(RequestTarget.Decode(path), isTls, isLenient: false);
@@ -33,20 +33,21 @@ internal readonly struct HostRoutes(Route[] own, Route[] wildcard)
 
     private bool Bypasses(string reading, bool isTls, Route matched) =>
         (First(reading, isTls, isLenient: false) is { IsProtected: true } strict && strict != matched)
-        || (First(reading, isTls, isLenient: true) is { IsProtected: true } lenient && lenient != matched);
+        || (First(reading, isTls, isLenient: true) is { IsProtected: true } lenient && lenient != matched)
+        || (matched.Excludes && !matched.Matches(exchange, reading, isTls: !matched.Spec.Http, isLenient: true));
 
     private Route? First(string decoded, bool isTls, bool isLenient)
     {
         foreach (Route route in own)
         {
-            if (route.Matches(decoded, isTls, isLenient))
+            if (route.Matches(exchange, decoded, isTls, isLenient))
             {
                 return route;
             }
         }
         foreach (Route route in wildcard)
         {
-            if (route.Matches(decoded, isTls, isLenient))
+            if (route.Matches(exchange, decoded, isTls, isLenient))
             {
                 return route;
             }

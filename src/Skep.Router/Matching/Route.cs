@@ -25,9 +25,22 @@ internal sealed class Route(string serviceId, HttpRoute spec, IMiddleware[]? mid
     public string? OwnProblem { get; init; }
 
     /// <summary>Whether it keeps some requests from its tasks, so that no other route may let them through.</summary>
-    public bool IsProtected { get; } = middlewares is null || middlewares.Any(static middleware => middleware is BasicAuth);
+    public bool IsProtected { get; } = middlewares is null
+        || middlewares.Any(static middleware => middleware is BasicAuth or ForwardAuth or AllowList or RateLimit);
 
-    public bool CoversAllPaths => _path == "/" && spec.PathMatch != PathMatch.Exact;
+    /// <summary>Null if it has none, or one that this router cannot evaluate. The route is then not served.</summary>
+    public Condition? Condition { get; init; }
+
+    /// <summary>Whether its rule has a negation, which may be all that keeps requests from a path.</summary>
+    public bool Excludes { get; } = Conditions.Excludes(spec.Condition);
+
+    public bool CoversAllPaths => _path == "/" && spec.PathMatch != PathMatch.Exact && Condition is null;
+
+    /// <summary>Its own tasks, and those of the servers that its middlewares ask.</summary>
+    public IEnumerable<BackendPool> Pools =>
+        (middlewares ?? []).OfType<ForwardAuth>().Select(static auth => auth.Server.Tasks).OfType<BackendPool>().Append(backends);
+
+    public TimeSpan ResponseTimeout { get; } = spec.ResponseTimeout?.ToTimeSpan() ?? RouterLimits.ResponseTimeout;
 
     /// <summary>Orders the routes of one host, the winner first. Ties are broken in the same way on every router.</summary>
     public static int Compare(Route a, Route b)
@@ -40,7 +53,7 @@ internal sealed class Route(string serviceId, HttpRoute spec, IMiddleware[]? mid
 
     /// <param name="path">In the form of <see cref="RequestTarget.Decode"/>.</param>
     /// <param name="isLenient">Whether to ignore capitalization and a trailing slash, as many web frameworks do.</param>
-    public bool Matches(string path, bool isTls, bool isLenient)
+    public bool Matches(Exchange exchange, string path, bool isTls, bool isLenient)
     {
         if (!(isTls ? spec.Https : spec.Http)
             || !path.StartsWith(_path, isLenient ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal))
@@ -48,12 +61,13 @@ internal sealed class Route(string serviceId, HttpRoute spec, IMiddleware[]? mid
             return false;
         }
         ReadOnlySpan<char> rest = path.AsSpan(_path.Length);
-        return spec.PathMatch switch
+        bool hasPath = spec.PathMatch switch
         {
             PathMatch.Segments => rest.IsEmpty || rest[0] == '/' || _path[^1] == '/',
             PathMatch.Exact => rest.IsEmpty || (isLenient && rest is "/"),
             _ => true,
         };
+        return hasPath && Condition?.Invoke(exchange, path, isLenient) != false;
     }
 
     private int Narrowness => spec.PathMatch switch { PathMatch.Exact => 2, PathMatch.Segments => 1, _ => 0 };

@@ -14,6 +14,8 @@ internal sealed class RedirectScheme(HttpMiddleware.Types.RedirectScheme spec) :
 
     public static RedirectScheme ToHttps { get; } = new(new() { Scheme = "https", Permanent = true });
 
+    public bool IsToDefaultHttps => _toHttps && spec.Port == 0;
+
     public ValueTask RunAsync(Exchange exchange)
     {
         int defaultPort = _toHttps ? 443 : 80;

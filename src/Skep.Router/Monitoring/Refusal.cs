@@ -15,4 +15,7 @@ internal enum Refusal
     HoldLimit,
     NoTask,
     PasswordChecks,
+    AddressNotAllowed,
+    RateLimit,
+    ProxyProtocol,
 }

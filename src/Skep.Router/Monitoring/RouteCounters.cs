@@ -10,6 +10,8 @@ internal sealed class RouteCounters(string serviceId, string serviceName, string
     private ulong _errors;
     private RouteSeries? _series;
 
+    public RecentRequests Recent { get; } = new();
+
     public string ServiceName => serviceName;
 
     public string Name => name;

@@ -41,6 +41,14 @@ internal sealed partial class RouterLog(ILogger logger, TimeProvider time)
         }
     }
 
+    public void AuthFailed(string server, string reason)
+    {
+        if (Admits("failed authentications"))
+        {
+            LogProblem(logger, $"the authentication server {server} failed: {reason}");
+        }
+    }
+
     /// <summary>Logs one refusal per reason and minute. Those that scanners cause all day are debug messages.</summary>
     public void Refused(Refusal refusal, string reason, long total)
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 
@@ -9,26 +10,34 @@ internal sealed class ClientConnection
     private readonly ConnectionContext _connection;
     private int _requests;
 
-    public ClientConnection(ConnectionContext connection, bool isTls, IReadOnlyList<IPNetwork> trustedProxies)
+    public ClientConnection(ConnectionContext connection, bool isTls, Networks trustedProxies)
     {
-        _connection = connection;
-        IPAddress address = ((IPEndPoint)connection.RemoteEndPoint!).Address;
-        address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
-        Address = address.ToString().Split('%')[0];
-        IsTls = isTls;
-        IsTrusted = trustedProxies.Any(network => network.Contains(address));
+        (_connection, IsTls, TrustedProxies) = (connection, isTls, trustedProxies);
+        ComeFrom(((IPEndPoint)connection.RemoteEndPoint!).Address);
     }
 
-    public string Address { get; }
+    public IPAddress Ip { get; private set; }
+
+    public string Address { get; private set; }
 
     public bool IsTls { get; }
 
-    public bool IsTrusted { get; }
+    public Networks TrustedProxies { get; }
+
+    public bool IsTrusted { get; private set; }
 
     public bool IsIdle => Volatile.Read(ref _requests) == 0;
 
     /// <summary>Set by each request, and cleared by the search for an idle connection to close.</summary>
     public bool WasUsed { get; set; }
+
+    /// <summary>Sets the client, which a trusted proxy may name before the first request.</summary>
+    [MemberNotNull(nameof(Ip), nameof(Address))]
+    public void ComeFrom(IPAddress address)
+    {
+        Ip = Networks.Plain(address);
+        (Address, IsTrusted) = (Ip.ToString(), TrustedProxies.Contain(Ip));
+    }
 
     public void BeginRequest()
     {

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
@@ -36,7 +37,7 @@ internal sealed class Exchange(HttpContext http, ClientConnection client)
     public List<HeaderEdit> ResponseEdits { get; } = [];
 
     /// <summary>The body of the router's own response; null while there is none.</summary>
-    public string? OwnResponse { get; private set; }
+    public ReadOnlyMemory<byte>? OwnResponse { get; private set; }
 
     public void Reset()
     {
@@ -48,9 +49,12 @@ internal sealed class Exchange(HttpContext http, ClientConnection client)
     /// <summary>Decides that the router responds itself.</summary>
     public void Respond(int status, string text)
     {
-        http.Response.StatusCode = status;
-        OwnResponse = text;
+        http.Response.ContentType = "text/plain; charset=utf-8";
+        Respond(status, Encoding.UTF8.GetBytes(text + "\n"));
     }
+
+    /// <inheritdoc cref="Respond(int, string)"/>
+    public void Respond(int status, ReadOnlyMemory<byte> body) => (http.Response.StatusCode, OwnResponse) = (status, body);
 
     /// <summary>Redirects with Traefik's status codes, which preserve every method but GET.</summary>
     public void Redirect(string location, bool isPermanent)
@@ -64,17 +68,17 @@ internal sealed class Exchange(HttpContext http, ClientConnection client)
     {
         for (int i = ResponseEdits.Count - 1; i >= 0; i--)
         {
-            (string name, string value, _) = ResponseEdits[i];
-            http.Response.Headers[name] = value.Length == 0 ? StringValues.Empty : value;
+            (string name, string value, bool appends) = ResponseEdits[i];
+            StringValues kept = appends ? http.Response.Headers[name] : StringValues.Empty;
+            http.Response.Headers[name] = value.Length == 0 ? kept : StringValues.Concat(kept, value);
         }
     }
 
     public Task WriteOwnResponseAsync()
     {
-        string text = OwnResponse + "\n";
-        http.Response.ContentType = "text/plain; charset=utf-8";
-        http.Response.ContentLength = text.Length;
+        ReadOnlyMemory<byte> body = OwnResponse.GetValueOrDefault();
+        http.Response.ContentLength = body.Length;
         EditResponseHeaders();
-        return http.Response.WriteAsync(text);
+        return body.IsEmpty ? Task.CompletedTask : http.Response.Body.WriteAsync(body).AsTask();
     }
 }

@@ -46,6 +46,9 @@ internal static class HeaderText
         ? throw new FormatException("a middleware's value has a control character; remove it")
         : AsBytes(value);
 
+    /// <summary>A short text for a log, of what a client or task may have chosen.</summary>
+    public static string Printable(string text) => string.Concat(text.Take(200).Select(static c => char.IsControl(c) ? ' ' : c));
+
     /// <summary>Whether the router decides a header itself, since it describes the connection or the length of the body.</summary>
     public static bool IsFraming(string name) => IsHopByHop(name) || name.Equals("Content-Length", StringComparison.OrdinalIgnoreCase);
 }

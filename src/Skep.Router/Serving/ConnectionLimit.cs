@@ -9,12 +9,13 @@ internal sealed class ConnectionLimit(RouterOptions options, RouterMetrics metri
 {
     private const int MaxCandidates = 1_024;
 
+    private readonly Networks _trustedProxies = new([.. options.TrustedProxies]);
     private readonly Lock _gate = new();
     private readonly LinkedList<ClientConnection> _oldestFirst = [];
 
     public async Task RunAsync(ConnectionContext connection, bool isTls, ConnectionDelegate next)
     {
-        var place = new LinkedListNode<ClientConnection>(new ClientConnection(connection, isTls, options.TrustedProxies));
+        var place = new LinkedListNode<ClientConnection>(new ClientConnection(connection, isTls, _trustedProxies));
         if (!TryAdd(place, out ClientConnection? evicted))
         {
             metrics.Refused(Refusal.ConnectionLimit);

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -25,6 +26,7 @@ internal sealed class Listeners : IAsyncDisposable
 
     private readonly RouterOptions _options;
     private readonly CertificateTable _certificates;
+    private readonly RouterMetrics _metrics;
     private readonly ConnectionLimit _connections;
     private readonly KestrelDiagnostics _diagnostics;
     private readonly WebApplication _app;
@@ -34,7 +36,7 @@ internal sealed class Listeners : IAsyncDisposable
 
     public Listeners(RouterOptions options, CertificateTable certificates, RouterMetrics metrics, RouterLog log)
     {
-        (_options, _certificates) = (options, certificates);
+        (_options, _certificates, _metrics) = (options, certificates, metrics);
         _connections = new ConnectionLimit(options, metrics);
         _diagnostics = new KestrelDiagnostics(metrics, log);
 
@@ -97,6 +99,26 @@ internal sealed class Listeners : IAsyncDisposable
         return socket;
     }
 
+    private void UseProxyProtocol(ListenOptions listen)
+    {
+        if (_options.AcceptsProxyProtocol)
+        {
+            listen.Use(next => connection => ServeAsync(connection, next));
+        }
+
+        async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
+        {
+            if (await ProxyProtocol.TryReadAsync(connection, _options.Limits.HeaderTimeout))
+            {
+                await next(connection);
+            }
+            else
+            {
+                _metrics.Refused(Refusal.ProxyProtocol);
+            }
+        }
+    }
+
     private void Configure(KestrelServerOptions kestrel)
     {
         RouterLimits limits = _options.Limits;
@@ -125,6 +147,7 @@ internal sealed class Listeners : IAsyncDisposable
                 _http = listen;
                 listen.Protocols = HttpProtocols.Http1AndHttp2;
                 listen.Use(next => connection => _connections.RunAsync(connection, isTls: false, next));
+                UseProxyProtocol(listen);
                 listen.Use(next => connection => CleartextHttp2.DetectAsync(connection, limits.IdleTimeout, next));
             });
         }
@@ -135,6 +158,7 @@ internal sealed class Listeners : IAsyncDisposable
                 _https = listen;
                 listen.Protocols = HttpProtocols.Http1AndHttp2;
                 listen.Use(next => connection => _connections.RunAsync(connection, isTls: true, next));
+                UseProxyProtocol(listen);
                 listen.UseHttps(new TlsHandshakeCallbackOptions
                 {
                     HandshakeTimeout = limits.HandshakeTimeout,

@@ -15,12 +15,13 @@ namespace Skep.Router.Serving;
 /// <summary>Takes a request through matching, middlewares and forwarding. Kestrel calls it without ASP.NET Core's hosting layer.</summary>
 internal sealed class RequestHandler(
     RouterOptions options,
-    HostIndex hosts,
+    RoutingTable table,
     AcmeChallenges challenges,
     CertificateTable certificates,
     Listeners listeners,
     RequestForwarder forwarder,
-    RouterMetrics metrics) : IHttpApplication<Relay>
+    RouterMetrics metrics,
+    AccessLog? accessLog) : IHttpApplication<Relay>
 {
     public Relay CreateContext(IFeatureCollection contextFeatures)
     {
@@ -35,11 +36,13 @@ internal sealed class RequestHandler(
             container.HostContext = relay = new Relay(exchange, options.Time);
         }
         relay.Exchange.Client.BeginRequest();
+        relay.Exchange.StartedAt = options.Time.GetTimestamp();
         return relay;
     }
 
     public void DisposeContext(Relay context, Exception? exception)
     {
+        Record(context);
         context.Exchange.Client.EndRequest();
         context.Reset();
         ((DefaultHttpContext)context.Exchange.Http).Uninitialize();
@@ -64,9 +67,23 @@ internal sealed class RequestHandler(
             exchange.Http.Response.ContentLength = Encoding.UTF8.GetByteCount(response);
             return exchange.Http.Response.WriteAsync(response);
         }
+        if (target.Path == options.HealthPath)
+        {
+            exchange.Respond(table.IsEmpty ? StatusCodes.Status503ServiceUnavailable : 200, table.IsEmpty ? "It has no routes." : "OK");
+            return exchange.WriteOwnResponseAsync();
+        }
+        exchange.Host = host;
+        exchange.Target = target;
+        exchange.IsSecure = ForwardedHeaders.IsSecure(request, exchange.Client);
 
-        HostRoutes routes = hosts.Find(host.Name);
+        // A client that names the HTTP listener's port has no port mapping in between.
+        exchange.HttpsPort = !isTls && host.Port == listeners.HttpAddress?.Port ? listeners.HttpsAddress?.Port ?? 0 : 0;
+        HostRoutes routes = table.Hosts.Find(exchange);
         Route? route = routes.Match(target.Path, isTls);
+        if (!isTls && !exchange.IsSecure && RedirectOf(exchange, routes, route) is { } redirect)
+        {
+            return RedirectAsync(exchange, redirect);
+        }
 
         // A route that prefers HTTPS must not serve over HTTP what has a login there.
         bool prefersHttps = route is { Spec.PrefersHttps: true };
@@ -80,14 +97,49 @@ internal sealed class RequestHandler(
             Refuse(exchange, route is null ? Refusal.NoRoute : Refusal.AmbiguousPath);
             return exchange.WriteOwnResponseAsync();
         }
-        exchange.StartedAt = options.Time.GetTimestamp();
-        exchange.Host = host;
-        exchange.Target = target;
-        exchange.IsSecure = ForwardedHeaders.IsSecure(request, exchange.Client);
-
-        // A client that names the HTTP listener's port has no port mapping in between.
-        exchange.HttpsPort = !isTls && host.Port == listeners.HttpAddress?.Port ? listeners.HttpsAddress?.Port ?? 0 : 0;
+        context.Recent = route.Counters.Recent;
         return ServeAsync(context, routes, route, prefersHttps);
+    }
+
+    private static async Task RedirectAsync(Exchange exchange, RedirectScheme redirect)
+    {
+        await redirect.RunAsync(exchange);
+        await exchange.WriteOwnResponseAsync();
+    }
+
+    // The cluster's redirect to HTTPS, or that of a route without a host. Nothing else of such a route may apply to another stack's host.
+    private RedirectScheme? RedirectOf(Exchange exchange, HostRoutes routes, Route? plain)
+    {
+        string path = exchange.Target.Path;
+        bool hasHttps = options.Https is not null || exchange.Client.IsTrusted;
+        if (table.RequiresHttps && hasHttps && routes.Match(path, isTls: true) is { Spec.RequiresHttps: true })
+        {
+            return RedirectScheme.ToHttps;
+        }
+        return plain is null
+            && table.Hosts.WithoutHost(exchange).Match(path, isTls: false)?.Middlewares is [RedirectScheme { IsToDefaultHttps: true } first, ..]
+            ? first
+            : null;
+    }
+
+    private void Record(Relay relay)
+    {
+        if (relay.Recent is null && accessLog is null)
+        {
+            return;
+        }
+        (Exchange exchange, HttpContext http) = (relay.Exchange, relay.Exchange.Http);
+        var record = new RequestRecord(
+            options.Time.GetUtcNow(),
+            ForwardedHeaders.UserOf(exchange),
+            http.Request.Method,
+            http.Request.Headers.Host.ToString(),
+            http.Features.Get<IHttpRequestFeature>()!.RawTarget,
+            http.Response.StatusCode,
+            options.Time.GetElapsedTime(exchange.StartedAt),
+            relay.TaskName);
+        relay.Recent?.Add(record);
+        accessLog?.Add(record, http);
     }
 
     private async Task ServeAsync(Relay relay, HostRoutes routes, Route route, bool prefersHttps)

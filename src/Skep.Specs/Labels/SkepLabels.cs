@@ -152,6 +152,15 @@ public readonly struct SkepLabels
         Validate: static value => IsName(value) ? null
             : "label skep.route-certificate: expected the name of a secret that holds the key and the certificate chain in PEM"));
 
+    /// <summary>The administrators' middlewares that the service's routes use.</summary>
+    public static readonly ServiceLabel RouteMiddlewares = Row(new(
+        "skep.route-middlewares", Level: 3,
+        Validate: static value => ListLabel.Validate("skep.route-middlewares", value, RouteOption.ParseMiddleware)));
+
+    /// <summary>How long routers wait for the headers of a response.</summary>
+    public static readonly ServiceLabel RouteTimeout = Row(new(
+        "skep.route-timeout", Level: 3, Validate: static value => ListLabel.Validate("skep.route-timeout", value, RouteOption.ParseTimeout)));
+
     /// <summary>The cron expression of a scheduled job.</summary>
     public static readonly ServiceLabel Schedule = Row(new(
         "skep.schedule", Level: 2, Validate: static value => CronSchedule.ErrorOf(value, "")));

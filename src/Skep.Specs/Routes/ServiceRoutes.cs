@@ -11,31 +11,41 @@ namespace Skep.Specs.Routes;
 public sealed record ServiceRoutes(IReadOnlyList<DeclaredRoute> Routes, IReadOnlyList<string> Problems)
 {
     /// <summary>Whether the spec may declare routes or middlewares. It parses nothing.</summary>
-    public static bool MayHave(ServiceSpec? spec) =>
-        spec?.Annotations?.Labels.ContainsKey(SkepLabels.Route.Name) == true || TraefikLabels.IsEnabled(spec);
+    public static bool MayHave(ServiceSpec? spec) => spec?.Annotations?.Labels.ContainsKey(SkepLabels.Route.Name) == true
+        || TraefikLabels.IsEnabled(spec) || TraefikLabels.LacksEnable(spec);
 
     /// <summary>The routes of the labels that are in effect for a stored service.</summary>
     /// <param name="service">The service.</param>
     /// <param name="entryPoints">Traefik's entry points that belong to the routers; none for the default ones.</param>
     /// <param name="shared">Finds a middleware of another service by its name, without the provider.</param>
     public static ServiceRoutes Of(Service service, IReadOnlyCollection<string> entryPoints, Func<string, SharedMiddleware?> shared) =>
-        Read(service.Spec, SkepLabels.Of(service), entryPoints, shared);
+        Of(service, new RoutingSettings { EntryPoints = { entryPoints } }, shared);
 
-    /// <summary>The routes that a spec has once it is admitted. The parameters are those of <see cref="Of"/>.</summary>
+    /// <summary>The same under all of a cluster's settings.</summary>
+    public static ServiceRoutes Of(Service service, RoutingSettings settings, Func<string, SharedMiddleware?> shared) =>
+        Read(service.Spec, SkepLabels.Of(service), settings, shared);
+
+    /// <summary>The routes that a spec has once it is admitted.</summary>
     public static ServiceRoutes Requested(
         ServiceSpec spec, IReadOnlyCollection<string> entryPoints, Func<string, SharedMiddleware?> shared) =>
-        Read(spec, SkepLabels.Requested(spec), entryPoints, shared);
+        Requested(spec, new RoutingSettings { EntryPoints = { entryPoints } }, shared);
+
+    /// <summary>The same under all of a cluster's settings.</summary>
+    public static ServiceRoutes Requested(ServiceSpec spec, RoutingSettings settings, Func<string, SharedMiddleware?> shared) =>
+        Read(spec, SkepLabels.Requested(spec), settings, shared);
 
     /// <summary>The middlewares that a spec defines for other services. Its chains can contain only its own middlewares.</summary>
-    public static IReadOnlyDictionary<string, SharedMiddleware> MiddlewaresOf(ServiceSpec? spec)
+    public static IReadOnlyDictionary<string, SharedMiddleware> MiddlewaresOf(ServiceSpec? spec) => MiddlewaresOf(spec, new());
+
+    /// <summary>The same under a cluster's settings. Chains can also contain the administrators' middlewares.</summary>
+    public static IReadOnlyDictionary<string, SharedMiddleware> MiddlewaresOf(ServiceSpec? spec, RoutingSettings settings)
     {
-        var labels = TraefikLabels.Of(spec);
-        var middlewares = new TraefikMiddlewares(labels, static _ => null);
+        var labels = TraefikLabels.Of(spec, settings.ExposesByDefault);
+        var middlewares = new TraefikMiddlewares(labels, static _ => null, name => NamedMiddlewares.Find(settings, name));
         return labels.Middlewares.Values.ToDictionary(static section => section.Name, middlewares.Of, StringComparer.OrdinalIgnoreCase);
     }
 
-    private static ServiceRoutes Read(
-        ServiceSpec? spec, SkepLabels labels, IReadOnlyCollection<string> entryPoints, Func<string, SharedMiddleware?> shared)
+    private static ServiceRoutes Read(ServiceSpec? spec, SkepLabels labels, RoutingSettings settings, Func<string, SharedMiddleware?> shared)
     {
         List<string> problems = [];
         List<DeclaredRoute> routes = [.. labels.Routes.Select(static entry => new DeclaredRoute(RouteOf(entry), IsFromTraefik: false))];
@@ -44,8 +54,11 @@ public sealed record ServiceRoutes(IReadOnlyList<DeclaredRoute> Routes, IReadOnl
             problems.Add(SkepLabels.Route.Validate!(inactive)
                 ?? $"label {SkepLabels.Route.Name} was stored by an earlier release and has no effect: update the service to apply it");
         }
-        routes.AddRange(TraefikRoutes.Of(TraefikLabels.Of(spec), entryPoints, shared, problems)
+        var traefik = TraefikLabels.Of(spec, settings.ExposesByDefault);
+        var middlewares = new TraefikMiddlewares(traefik, shared, name => NamedMiddlewares.Find(settings, name));
+        routes.AddRange(TraefikRoutes.Of(traefik, settings.EntryPoints, middlewares, problems)
             .Select(static route => new DeclaredRoute(route, IsFromTraefik: true)));
+        RouteOptions.Apply(routes.ConvertAll(static declared => declared.Route), spec, labels, settings);
 
         var names = new HashSet<string>();
         foreach (HttpRoute route in routes.Select(static declared => declared.Route))

@@ -36,7 +36,7 @@ internal static class TraefikHeaders
         ["featurepolicy"] = "Feature-Policy",
     };
 
-    public static List<HttpMiddleware> Of(TraefikSection section)
+    public static List<HttpMiddleware> Of(TraefikSection section, RoutePatterns patterns)
     {
         var headers = new Headers();
         var security = new SortedDictionary<string, string>(StringComparer.Ordinal);
@@ -65,7 +65,11 @@ internal static class TraefikHeaders
                     break;
                 case [_, "stsseconds" or "stsincludesubdomains" or "stspreload" or "forcestsheader"]:
                 case [_, "sslredirect" or "ssltemporaryredirect"]:
-                case [_, "isdevelopment" or "sslforcehost" or "addvaryheader"] when !option.AsBoolean():
+                case [_, "isdevelopment" or "sslforcehost"] when !option.AsBoolean():
+                case [_, var name] when TraefikCors.Options.Contains(name):
+
+                // They tell Traefik which headers of a proxy to believe. A router believes those of its trusted proxies.
+                case [_, "hostsproxyheaders"] or [_, "sslproxyheaders", _]:
                     break;
                 default:
                     throw option.Unsupported();
@@ -74,7 +78,7 @@ internal static class TraefikHeaders
 
         // As in Traefik, the security options override custom headers.
         headers.Response.AddRange(security.Select(static header => new Header { Name = header.Key, Value = header.Value }));
-        bool IsOn(string name) => section[$"headers.{name}"]?.AsBoolean() ?? false;
+        bool IsOn(string name) => section.IsOn($"headers.{name}");
         if (section["headers.stsseconds"]?.AsInteger() is > 0 and var seconds)
         {
             headers.Response.Add(new Header
@@ -85,10 +89,17 @@ internal static class TraefikHeaders
                 HttpsOnly = !IsOn("forcestsheader"),
             });
         }
-        var step = new HttpMiddleware { Headers = headers };
-        return IsOn("sslredirect")
-            ? [new() { RedirectScheme = new RedirectScheme { Scheme = "https", Permanent = !IsOn("ssltemporaryredirect") } }, step]
-            : [step];
+        List<HttpMiddleware> steps = [];
+        if (IsOn("sslredirect"))
+        {
+            steps.Add(new() { RedirectScheme = new() { Scheme = "https", Permanent = !IsOn("ssltemporaryredirect") } });
+        }
+        steps.Add(new() { Headers = headers });
+        if (TraefikCors.Of(section, patterns) is { } cors)
+        {
+            steps.Add(new() { Cors = cors });
+        }
+        return steps;
     }
 
     /// <summary>The name of a header that a label may set.</summary>

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.V1;
 
 namespace Skep.Specs.Routes;
 
@@ -20,6 +21,8 @@ internal sealed class TraefikLabels
 
     public OrderedDictionary<string, TraefikSection> Middlewares { get; } = new(StringComparer.OrdinalIgnoreCase);
 
+    public RoutePatterns Patterns { get; } = new();
+
     /// <summary>What yields no route.</summary>
     public List<string> Problems { get; } = [];
 
@@ -30,20 +33,36 @@ internal sealed class TraefikLabels
         && labels.Where(static label => label.Key.Equals(Enable, StringComparison.OrdinalIgnoreCase))
             .Select(static label => TraefikOption.BooleanOf(label.Value) == true).DefaultIfEmpty().All(static isOn => isOn);
 
-    /// <summary>Whether a spec has a router, and relies on Traefik's default of reading the labels of all services.</summary>
-    public static bool LacksEnable(ServiceSpec spec) => spec.Annotations?.Labels.Keys is { } keys
-        && keys.Any(static key => key.StartsWith("traefik.http.routers.", StringComparison.OrdinalIgnoreCase))
+    /// <summary>Whether a spec has HTTP labels, and relies on Traefik's default of reading the labels of all services.</summary>
+    public static bool LacksEnable(ServiceSpec? spec) => spec?.Annotations?.Labels is { Count: > 0, Keys: var keys }
+        && keys.Any(static key => key.StartsWith("traefik.http.", StringComparison.OrdinalIgnoreCase))
         && !keys.Any(static key => key.Equals(Enable, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>The labels of a spec; none unless it has <c>traefik.enable=true</c>.</summary>
-    public static TraefikLabels Of(ServiceSpec? spec)
+    /// <summary>The labels of a spec; none unless they are enabled.</summary>
+    public static TraefikLabels Of(ServiceSpec? spec, bool isEnabledByDefault = false) =>
+        IsEnabled(spec) || (isEnabledByDefault && LacksEnable(spec))
+            ? Read([.. spec!.Annotations.Labels.Where(static label => label.Key.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase))])
+            : new();
+
+    /// <summary>The labels that would define an administrator's middlewares.</summary>
+    public static TraefikLabels Of(IEnumerable<NamedMiddleware> middlewares) => Read(
+    [
+        .. from middleware in middlewares
+           from option in middleware.Options
+           select KeyValuePair.Create($"traefik.http.middlewares.{middleware.Name}.{option.Key}", option.Value),
+    ]);
+
+    /// <summary>The name in a reference to an object that labels define; null for another provider, such as <c>auth@file</c>.</summary>
+    public static string? NameIn(string reference) => reference.Split('@') switch
+    {
+        [var name] => name,
+        [var name, "docker" or "swarm"] => name,
+        _ => null,
+    };
+
+    private static TraefikLabels Read(List<KeyValuePair<string, string>> labels)
     {
         var result = new TraefikLabels();
-        if (!IsEnabled(spec))
-        {
-            return result;
-        }
-        var labels = spec!.Annotations.Labels.Where(static l => l.Key.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase)).ToList();
         if (labels.Count > MaxLabels)
         {
             result.Problems.Add($"the service has {labels.Count} labels of Traefik, so none is read: expected at most {MaxLabels}");
@@ -86,12 +105,4 @@ internal sealed class TraefikLabels
         }
         return result;
     }
-
-    /// <summary>The name in a reference to an object that labels define; null for another provider, such as <c>auth@file</c>.</summary>
-    public static string? NameIn(string reference) => reference.Split('@') switch
-    {
-        [var name] => name,
-        [var name, "docker" or "swarm"] => name,
-        _ => null,
-    };
 }

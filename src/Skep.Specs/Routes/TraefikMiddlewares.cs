@@ -1,4 +1,4 @@
-using System.Text.RegularExpressions;
+using System.Globalization;
 using Skep.Specs.Notations;
 using Skep.V1;
 using static Skep.V1.HttpMiddleware.Types;
@@ -6,17 +6,17 @@ using static Skep.V1.HttpMiddleware.Types;
 namespace Skep.Specs.Routes;
 
 /// <summary>Translates the middlewares of one service, each at most once.</summary>
-internal sealed class TraefikMiddlewares(TraefikLabels labels, Func<string, SharedMiddleware?> shared)
+/// <param name="labels">The service's labels.</param>
+/// <param name="shared">Finds a middleware of another service.</param>
+/// <param name="named">Finds an administrator's.</param>
+internal sealed class TraefikMiddlewares(TraefikLabels labels, Func<string, SharedMiddleware?> shared, Func<string, SharedMiddleware?> named)
 {
     public const int MaxSteps = 32;
-    public const int MaxPatternLength = 512;
 
-    // Compiling a pattern takes milliseconds.
-    public const int MaxPatterns = 32;
+    private const uint DefaultCompressedBytes = 1024;
 
     // The value is null while a chain is being translated.
     private readonly Dictionary<TraefikSection, SharedMiddleware?> _translated = [];
-    private int _patterns;
 
     public SharedMiddleware Of(TraefikSection section)
     {
@@ -41,12 +41,7 @@ internal sealed class TraefikMiddlewares(TraefikLabels labels, Func<string, Shar
         List<HttpMiddleware> steps = [];
         foreach (string reference in option.AsList())
         {
-            string name = TraefikLabels.NameIn(reference) ?? throw option.Error(
-                $"the middleware {TraefikOption.Quote(reference)} is in Traefik's own configuration; define it with labels, and name it "
-                + "without the provider");
-            SharedMiddleware middleware = (labels.Middlewares.TryGetValue(name, out TraefikSection? own) ? Of(own) : shared(name))
-                ?? throw option.Error($"the middleware {TraefikOption.Quote(name)} is not defined; add the labels "
-                    + $"traefik.http.middlewares.{TraefikOption.Printable(name)}.* to this service");
+            SharedMiddleware middleware = Find(option, reference);
             steps.AddRange(middleware.Problem is null ? middleware.Steps : throw new TraefikLabelException(middleware.Problem));
             if (steps.Count > MaxSteps)
             {
@@ -56,118 +51,115 @@ internal sealed class TraefikMiddlewares(TraefikLabels labels, Func<string, Shar
         return steps;
     }
 
-    private static TraefikOption Required(TraefikSection section, string path) => section[path] is { } option && option.AsList() is not []
-        ? option
-        : throw new TraefikLabelException($"label {section.Label}.{path} is missing or empty");
-
-    private static void AllowOnly(TraefikSection section, params string[] paths)
-    {
-        if (section.Options.FirstOrDefault(option => !paths.Contains(option.Path)) is { } unknown)
-        {
-            throw unknown.Unsupported();
-        }
-    }
-
-    private static BasicAuth BasicAuthOf(TraefikSection section)
-    {
-        if (section["basicauth.usersfile"] is { } file)
-        {
-            throw file.Unsupported("list the users in the label basicauth.users");
-        }
-        AllowOnly(section, "basicauth.users", "basicauth.realm", "basicauth.removeheader", "basicauth.headerfield");
-        return new BasicAuth
-        {
-            Users = { BasicAuthUsers.Of(Required(section, "basicauth.users")) },
-            Realm = section["basicauth.realm"] is { } realm ? TraefikHeaders.ValueOf(realm) : "",
-            RemovesHeader = section["basicauth.removeheader"]?.AsBoolean() ?? false,
-            UserHeader = section["basicauth.headerfield"] is { Value: not "" } field ? TraefikHeaders.NameOf(field, field.Value) : "",
-        };
-    }
-
     private static RedirectScheme RedirectSchemeOf(TraefikSection section)
     {
-        AllowOnly(section, "redirectscheme.scheme", "redirectscheme.port", "redirectscheme.permanent");
-        TraefikOption scheme = Required(section, "redirectscheme.scheme");
+        section.AllowOnly("redirectscheme", "scheme", "port", "permanent");
+        TraefikOption scheme = section.Required("redirectscheme.scheme");
         string name = scheme.Value.ToLowerInvariant();
         uint port = section["redirectscheme.port"] is { Value: not "" } given ? given.AsPort() : 0;
         return new RedirectScheme
         {
             Scheme = name is "http" or "https" ? name : throw scheme.Invalid("expected https or http"),
             Port = (name, port) is ("http", 80) or ("https", 443) ? 0 : port,
-            Permanent = section["redirectscheme.permanent"]?.AsBoolean() ?? false,
+            Permanent = section.IsOn("redirectscheme.permanent"),
         };
     }
 
     // forceSlash makes no difference to the request that the task gets: an empty path is sent as a slash.
     private static StripPrefix StripPrefixOf(TraefikSection section)
     {
-        AllowOnly(section, "stripprefix.prefixes", "stripprefix.forceslash");
-        TraefikOption prefixes = Required(section, "stripprefix.prefixes");
+        section.AllowOnly("stripprefix", "prefixes", "forceslash");
+        TraefikOption prefixes = section.Required("stripprefix.prefixes");
         return prefixes.AsList().Select(SiteSyntax.PathFault).FirstOrDefault(static fault => fault is not null) is { } first
             ? throw prefixes.Invalid(first)
             : new StripPrefix { Prefixes = { prefixes.AsList() } };
     }
 
-    // Go and .NET number named groups differently, and .NET reads [[:alpha:]] as a set of characters.
-    private static bool IsPortable(string pattern)
+    // Puts the value of the type's only option in the place of what a pattern matches.
+    private static ReplacePath FixedReplacementOf(TraefikSection section, string type, string name, string pattern)
     {
-        try
+        section.AllowOnly(type, name);
+        TraefikOption path = section.Required($"{type}.{name}");
+        return SiteSyntax.PathFault(path.Value) is { } fault
+            ? throw path.Invalid(fault)
+            : new ReplacePath { Regex = pattern, Replacement = path.Value.Replace("$", "$$") };
+    }
+
+    // Clients work without compression, so none of its options is a reason not to serve a route.
+    private static HttpRoute.Types.Compression CompressionOf(TraefikSection section) => new()
+    {
+        MinBytes = uint.TryParse(section["compress.minresponsebodybytes"]?.Value, CultureInfo.InvariantCulture, out uint min) && min > 0
+            ? min
+            : DefaultCompressedBytes,
+        IncludedTypes = { section["compress.includedcontenttypes"]?.AsList() ?? [] },
+        ExcludedTypes = { section["compress.excludedcontenttypes"]?.AsList() ?? [] },
+    };
+
+    private SharedMiddleware Find(TraefikOption option, string reference)
+    {
+        if (TraefikLabels.NameIn(reference) is { } name)
         {
-            return !pattern.Contains("[:", StringComparison.Ordinal)
-                && new Regex(pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant).GetGroupNames()
-                    .All(static name => char.IsAsciiDigit(name[0]));
+            return (labels.Middlewares.TryGetValue(name, out TraefikSection? own) ? Of(own) : shared(name))
+                ?? throw option.Error($"the middleware {TraefikOption.Quote(name)} is not defined; add the labels "
+                    + $"traefik.http.middlewares.{TraefikOption.Printable(name)}.* to this service");
         }
-        catch (Exception e) when (e is ArgumentException or NotSupportedException)
-        {
-            return false;
-        }
+        return reference.Split('@') is [var defined, NamedMiddlewares.Provider]
+            ? named(defined) ?? throw option.Error(NamedMiddlewares.Missing(defined))
+            : throw option.Error(
+                $"the middleware {TraefikOption.Quote(reference)} is in Traefik's own configuration; define it with labels, and name it "
+                + "without the provider");
     }
 
     private RedirectRegex RedirectRegexOf(TraefikSection section)
     {
-        AllowOnly(section, "redirectregex.regex", "redirectregex.replacement", "redirectregex.permanent");
-        TraefikOption regex = Required(section, "redirectregex.regex");
-        return regex.Value.Length > MaxPatternLength ? throw regex.Invalid($"expected at most {MaxPatternLength} characters")
-            : ++_patterns > MaxPatterns ? throw regex.Error($"expected at most {MaxPatterns} regular expressions in one service")
-            : !IsPortable(regex.Value)
-                ? throw regex.Invalid("expected a regular expression without named groups, POSIX classes, backreferences or lookarounds")
-            : new RedirectRegex
-            {
-                Regex = regex.Value,
-                Replacement = TraefikHeaders.ValueOf(Required(section, "redirectregex.replacement")),
-                Permanent = section["redirectregex.permanent"]?.AsBoolean() ?? false,
-            };
+        section.AllowOnly("redirectregex", "regex", "replacement", "permanent");
+        return new RedirectRegex
+        {
+            Regex = labels.Patterns.Of(section.Required("redirectregex.regex"), isReplaced: true),
+            Replacement = TraefikHeaders.ValueOf(section.Required("redirectregex.replacement")),
+            Permanent = section.IsOn("redirectregex.permanent"),
+        };
+    }
+
+    private ReplacePath ReplacePathOf(TraefikSection section)
+    {
+        section.AllowOnly("replacepathregex", "regex", "replacement");
+        return new ReplacePath
+        {
+            Regex = labels.Patterns.Of(section.Required("replacepathregex.regex"), isReplaced: true),
+            Replacement = TraefikHeaders.ValueOf(section.Required("replacepathregex.replacement")),
+        };
     }
 
     private List<HttpMiddleware> Translate(TraefikSection section)
     {
         TraefikOption first = section.Options[0];
-        string kind = first.Path.Split('.')[0];
-        if (section.Options.FirstOrDefault(option => !option.IsIn(kind)) is { } other)
+        string type = first.Path.Split('.')[0];
+        if (section.Options.FirstOrDefault(option => !option.IsIn(type)) is { } other)
         {
             throw other.Error("a middleware has one type; define a second middleware, and name both in the router");
         }
-        switch (kind)
+        if (type == "chain")
         {
-            case "basicauth":
-                return [new HttpMiddleware { BasicAuth = BasicAuthOf(section) }];
-            case "headers":
-                return TraefikHeaders.Of(section);
-            case "redirectscheme":
-                return [new HttpMiddleware { RedirectScheme = RedirectSchemeOf(section) }];
-            case "redirectregex":
-                return [new HttpMiddleware { RedirectRegex = RedirectRegexOf(section) }];
-            case "stripprefix":
-                return [new HttpMiddleware { StripPrefix = StripPrefixOf(section) }];
-            case "chain":
-                AllowOnly(section, "chain.middlewares");
-                return NamedBy(Required(section, "chain.middlewares"));
-            case "compress" or "retry":
-                // Neither protects a service, and clients work without them.
-                return [];
-            default:
-                throw first.Unsupported("the middlewares are basicauth, headers, redirectscheme, redirectregex, stripprefix and chain; "
-                    + "remove this one from the router if the service is safe without it");
+            section.AllowOnly(type, "middlewares");
+            return NamedBy(section.Required("chain.middlewares"));
         }
+        return type switch
+        {
+            "basicauth" => [new() { BasicAuth = TraefikGuards.BasicAuthOf(section) }],
+            "forwardauth" => [new() { ForwardAuth = TraefikGuards.ForwardAuthOf(section, labels.Patterns) }],
+            "ipallowlist" or "ipwhitelist" => [new() { AllowList = TraefikGuards.AllowListOf(section, type) }],
+            "ratelimit" => TraefikGuards.RateLimitOf(section) is { } limit ? [new() { RateLimit = limit }] : [],
+            "headers" => TraefikHeaders.Of(section, labels.Patterns),
+            "redirectscheme" => [new() { RedirectScheme = RedirectSchemeOf(section) }],
+            "redirectregex" => [new() { RedirectRegex = RedirectRegexOf(section) }],
+            "stripprefix" => [new() { StripPrefix = StripPrefixOf(section) }],
+            "addprefix" => [new() { ReplacePath = FixedReplacementOf(section, type, "prefix", "^") }],
+            "replacepath" => [new() { ReplacePath = FixedReplacementOf(section, type, "path", "^.*") }],
+            "replacepathregex" => [new() { ReplacePath = ReplacePathOf(section) }],
+            "compress" when TraefikOption.BooleanOf(section[type]?.Value ?? "") != false => [new() { Compression = CompressionOf(section) }],
+            "compress" or "retry" => [],
+            _ => throw first.Unsupported("see the list in the reference of routes, and remove this one if the service is safe without it"),
+        };
     }
 }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using Skep.Api;
 using Skep.Specs.Notations;
 
@@ -10,6 +12,9 @@ namespace Skep.Specs.Routes;
 /// <param name="Value">The label's value.</param>
 internal sealed record TraefikOption(string Key, string Spelling, string Value)
 {
+    public const string ExpectedNetwork = "expected an IP address, or a network such as 192.0.2.0/24";
+
+    private const int MaxNetworks = 1000;
     private const int MaxShownKey = 160;
 
     /// <summary><see cref="Spelling"/> in lower case.</summary>
@@ -32,6 +37,20 @@ internal sealed record TraefikOption(string Key, string Spelling, string Value)
         _ => null,
     };
 
+    /// <summary>An address or network in CIDR notation; null if the text is neither.</summary>
+    public static string? NetworkOf(string text)
+    {
+        // .NET also accepts 10.1 and 010.0.0.1, and reads them in ways that would surprise.
+        string written = text.Split('/')[0];
+        if (!IPAddress.TryParse(written, out IPAddress? address) || written.Contains('%')
+            || (address.AddressFamily == AddressFamily.InterNetwork && address.ToString() != written))
+        {
+            return null;
+        }
+        string whole = text.Contains('/') ? text : $"{text}/{address.GetAddressBytes().Length * 8}";
+        return IPNetwork.TryParse(whole, out IPNetwork network) ? network.ToString() : null;
+    }
+
     /// <summary>Whether this is the option with that path, or one below it.</summary>
     public bool IsIn(string path) =>
         Path.StartsWith(path, StringComparison.Ordinal) && (Path.Length == path.Length || Path[path.Length] is '.' or '[');
@@ -43,6 +62,13 @@ internal sealed record TraefikOption(string Key, string Spelling, string Value)
     public long AsInteger() => long.TryParse(Value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
         ? number
         : throw Invalid("expected a whole number");
+
+    public uint AsInteger(uint min, uint max) =>
+        AsInteger() is var number && number >= min && number <= max ? (uint)number : throw Invalid($"expected a number from {min} to {max}");
+
+    public string[] AsNetworks() => AsList() is { Length: <= MaxNetworks } list
+        ? Array.ConvertAll(list, text => NetworkOf(text) ?? throw Error($"it has {Quote(text)}: {ExpectedNetwork}"))
+        : throw Error($"expected at most {MaxNetworks} networks");
 
     public uint AsPort() => RouteEntry.PortOf(Value) ?? throw Invalid("expected a port from 1 to 65535");
 

@@ -38,8 +38,8 @@ internal sealed record TraefikRouter(TraefikRule Rule, HttpRoute Template, bool 
             return null;
         }
 
-        var rule = TraefikRule.Parse(text.Value);
-        var route = new HttpRoute { Name = TraefikOption.Printable(router.Name), Priority = text.Value.Length };
+        var rule = TraefikRule.Parse(text.Value, labels.Patterns);
+        var route = new HttpRoute { Name = TraefikOption.Printable(router.Name), Priority = text.Value.Length, Condition = rule.Condition };
         bool isOpen = SetSchemes(route, router, ours);
         if (rule.Problem is not null)
         {
@@ -142,6 +142,7 @@ internal sealed record TraefikRouter(TraefikRule Rule, HttpRoute Template, bool 
         {
             SetBalancerOption(route, option);
         }
+        route.Sticky = TraefikStickyCookie.Of(service);
         route.Port = service["loadbalancer.server.port"]?.AsPort() ?? throw MissingPort(service.Label);
     }
 
@@ -154,21 +155,21 @@ internal sealed record TraefikRouter(TraefikRule Rule, HttpRoute Template, bool 
                 {
                     "http" or "" => HttpRoute.Types.Protocol.Http,
                     "h2c" => HttpRoute.Types.Protocol.CleartextHttp2,
-                    _ => throw option.Invalid("expected http or h2c, since routers connect to tasks without TLS"),
+                    "https" => HttpRoute.Types.Protocol.Tls,
+                    _ => throw option.Invalid("expected http, https or h2c"),
                 };
                 break;
             case "loadbalancer.passhostheader":
                 route.ReplacesHost = !option.AsBoolean();
                 break;
 
-            // The tasks' own health checks decide which of them get requests, and responses are never buffered.
-            case "loadbalancer.server.port":
+            // The tasks' own health checks decide which of them get requests, and responses are never buffered. A transport usually
+            // turns off the verification of a task's certificate, which routers do not verify.
+            case "loadbalancer.server.port" or "loadbalancer.serverstransport":
             case "loadbalancer.strategy" when option.Value is "wrr" or "p2c":
-            case "loadbalancer.sticky" or "loadbalancer.sticky.cookie" when TraefikOption.BooleanOf(option.Value) == false:
+            case var _ when option.IsIn("loadbalancer.sticky"):
             case var _ when option.IsIn("loadbalancer.healthcheck") || option.IsIn("loadbalancer.responseforwarding"):
                 break;
-            case var _ when option.IsIn("loadbalancer.sticky"):
-                throw option.Unsupported("remove it if any task can serve any request, as with one replica");
             default:
                 throw option.Unsupported();
         }

@@ -9,10 +9,9 @@ internal static class TraefikRoutes
     public const int MaxBytes = 512 * 1024;
 
     public static List<HttpRoute> Of(
-        TraefikLabels labels, IReadOnlyCollection<string> entryPoints, Func<string, SharedMiddleware?> shared, List<string> problems)
+        TraefikLabels labels, IReadOnlyCollection<string> entryPoints, TraefikMiddlewares middlewares, List<string> problems)
     {
         problems.AddRange(labels.Problems);
-        var middlewares = new TraefikMiddlewares(labels, shared);
         List<TraefikRouter> routers = [.. labels.Routers.Values
             .Select(router => TraefikRouter.Read(router, labels, middlewares, entryPoints, problems)).OfType<TraefikRouter>()];
         string[] hosts = [.. HostsOf(routers).Where(static host => host != "").Distinct().Take(MaxRoutes + 1)];
@@ -73,6 +72,8 @@ internal static class TraefikRoutes
             ReplacesHost = template.ReplacesHost,
             Middlewares = { template.Middlewares },
             Problem = template.Problem,
+            Condition = template.Condition,
+            Sticky = template.Sticky,
         };
     }
 }

@@ -1,4 +1,4 @@
-using Skep.Specs.Notations;
+using Skep.V1;
 
 namespace Skep.Specs.Routes;
 
@@ -11,12 +11,15 @@ internal sealed record TraefikRule(IReadOnlyList<RuleMatch> Matches, string? Pro
     public const int MaxMatches = 128;
     public const int MaxDepth = 16;
 
-    public static TraefikRule Parse(string text)
+    /// <summary>What a request must match besides one of the alternatives; null if nothing.</summary>
+    public RouteCondition? Condition { get; private init; }
+
+    public static TraefikRule Parse(string text, RoutePatterns patterns)
     {
         try
         {
             return text.Length <= MaxLength
-                ? new Parser(text).Parse()
+                ? new Parser(text, new(patterns)).Parse()
                 : throw new TraefikLabelException($"expected a rule of at most {MaxLength} characters");
         }
         catch (TraefikLabelException e)
@@ -37,52 +40,43 @@ internal sealed record TraefikRule(IReadOnlyList<RuleMatch> Matches, string? Pro
         return hosts.Count == 0 ? [RuleMatch.Everything] : hosts;
     }
 
-    // A condition that is not understood counts as true, so that the result covers the rule.
-    private sealed class Parser(string text)
+    private sealed class Parser(string text, RuleMatchers matchers)
     {
         private int _position;
-        private string? _problem;
 
         public TraefikRule Parse()
         {
-            List<RuleMatch> matches = Alternatives(depth: 0);
+            RuleTerm rule = Alternatives(depth: 0);
             SkipSpaces();
-            return _position < text.Length
-                ? throw Expected("&& or ||")
-                : new TraefikRule(matches, _problem ?? (matches.Count == 0 ? "no request can match all of its conditions" : null));
+            if (_position < text.Length)
+            {
+                throw Expected("&& or ||");
+            }
+            string? problem = matchers.Problem ?? (rule.Matches.Count == 0 ? "no request can match all of its conditions" : null);
+            return new TraefikRule(rule.Matches, problem) { Condition = problem is null && !rule.IsPlain ? rule.Condition : null };
         }
 
-        private static List<RuleMatch> Bounded(IEnumerable<RuleMatch> matches) =>
-            matches.Distinct().Take(MaxMatches + 1).ToList() is { Count: <= MaxMatches } list
-                ? list
-                : throw new TraefikLabelException($"expected at most {MaxMatches} combinations of a host and a path");
-
-        // Traefik 2 writes a pattern as {NAME:PATTERN}.
-        private static bool MatchesAnyHost(string pattern) =>
-            (pattern is ['{', .., '}'] ? pattern[(pattern.IndexOf(':') + 1)..^1] : pattern).TrimStart('^').TrimEnd('$') is ".+" or ".*";
-
-        private List<RuleMatch> Alternatives(int depth)
+        private RuleTerm Alternatives(int depth)
         {
-            List<RuleMatch> matches = Conjunction(depth);
+            RuleTerm term = Conjunction(depth);
             while (Accept("||"))
             {
-                matches = Bounded(matches.Concat(Conjunction(depth)));
+                term = term.Or(Conjunction(depth));
             }
-            return matches;
+            return term;
         }
 
-        private List<RuleMatch> Conjunction(int depth)
+        private RuleTerm Conjunction(int depth)
         {
-            List<RuleMatch> matches = Condition(depth);
+            RuleTerm term = Operand(depth);
             while (Accept("&&"))
             {
-                List<RuleMatch> others = Condition(depth);
-                matches = Bounded(matches.SelectMany(match => others.Select(match.And)).OfType<RuleMatch>());
+                term = term.And(Operand(depth));
             }
-            return matches;
+            return term;
         }
 
-        private List<RuleMatch> Condition(int depth)
+        private RuleTerm Operand(int depth)
         {
             if (depth > MaxDepth)
             {
@@ -90,13 +84,11 @@ internal sealed record TraefikRule(IReadOnlyList<RuleMatch> Matches, string? Pro
             }
             if (Accept("!"))
             {
-                _problem ??= "negation is not supported; give the excluded paths a router of their own";
-                Condition(depth + 1);
-                return [RuleMatch.Everything];
+                return Operand(depth + 1).Negated();
             }
             if (Accept("("))
             {
-                List<RuleMatch> inner = Alternatives(depth + 1);
+                RuleTerm inner = Alternatives(depth + 1);
                 return Accept(")") ? inner : throw Expected("a closing parenthesis");
             }
             int start = _position;
@@ -114,31 +106,7 @@ internal sealed record TraefikRule(IReadOnlyList<RuleMatch> Matches, string? Pro
             {
                 arguments.Add(Argument());
             }
-            return Accept(")")
-                ? Bounded(arguments.Select(argument => Match(matcher, argument)).OfType<RuleMatch>())
-                : throw Expected("a closing parenthesis");
-        }
-
-        private RuleMatch? Match(string matcher, string argument)
-        {
-            switch (matcher.ToLowerInvariant())
-            {
-                case "host" or "hostheader" when HostNames.Normalize(argument) is { } host:
-                    return RuleMatch.Everything with { Host = host };
-                case "host" or "hostheader":
-                    _problem ??= $"the host is {TraefikOption.Quote(argument)}: {SiteSyntax.HostFault(argument)}";
-                    return null;
-                case "path" or "pathprefix" when SiteSyntax.PathFault(argument) is { } fault:
-                    _problem ??= $"the path is {TraefikOption.Quote(argument)}: {fault}";
-                    return RuleMatch.Everything;
-                case ("path" or "pathprefix") and var kind:
-                    return new RuleMatch("", argument, IsExact: kind == "path");
-                case "hostregexp" when MatchesAnyHost(argument):
-                    return RuleMatch.Everything;
-                default:
-                    _problem ??= $"the matcher {TraefikOption.Printable(matcher)} is not supported; use Host, PathPrefix and Path";
-                    return RuleMatch.Everything;
-            }
+            return Accept(")") ? matchers.Of(matcher, arguments) : throw Expected("a closing parenthesis");
         }
 
         private string Argument()
@@ -149,7 +117,10 @@ internal sealed record TraefikRule(IReadOnlyList<RuleMatch> Matches, string? Pro
             {
                 throw Expected("a value in backticks");
             }
+
+            // Between double quotes, Go reads a backslash as an escape.
             string value = text[(_position + 1)..end];
+            value = text[end] == '"' ? value.Replace(@"\\", @"\") : value;
             _position = end + 1;
             return value;
         }

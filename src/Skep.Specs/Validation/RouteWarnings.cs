@@ -25,11 +25,11 @@ public static class RouteWarnings
         var traefik = TraefikLabels.Of(spec);
         string[] entryPoints = [.. traefik.Routers.Values.SelectMany(static r => r["entrypoints"]?.AsList().Take(1) ?? []).Distinct()];
         List<string> problems = [];
-        List<HttpRoute> routes = TraefikRoutes.Of(traefik, entryPoints, static _ => Elsewhere, problems);
+        List<HttpRoute> routes = TraefikRoutes.Of(traefik, entryPoints, new(traefik, static _ => Elsewhere, static _ => Elsewhere), problems);
         problems.AddRange(routes.Select(static route => route.Problem).Where(static problem => problem != ""));
-        if (TraefikLabels.LacksEnable(spec))
+        if (TraefikLabels.LacksEnable(spec) && TraefikLabels.Of(spec, isEnabledByDefault: true).Routers.Count > 0)
         {
-            problems.Add("the label traefik.enable=true is missing");
+            problems.Add("the label traefik.enable=true is missing, unless the cluster has --router-expose-by-default");
         }
         foreach (string problem in problems.Distinct().Take(MaxWarnings))
         {

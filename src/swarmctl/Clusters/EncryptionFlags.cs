@@ -30,7 +30,7 @@ internal static class EncryptionFlags
         var request = new UpdateEncryptionRequest
         {
             Subnet = s.Text(Subnet, ""),
-            MaxMtu = s.Has(Mtu) ? (uint)Math.Clamp(s.Flags.GetValue(Mtu), 1, uint.MaxValue) : 0,
+            MaxMtu = s.Has(Mtu) ? MtuOf(s.Flags.GetValue(Mtu)) : 0,
             RotateKeys = s.Flags.GetValue(RotateKeys),
         };
         if (s.Has(Encrypt))
@@ -66,6 +66,9 @@ internal static class EncryptionFlags
             return request.RotateKeys && status.KeysToRotate > 0 ? $"Replacing {UserText.Count(status.KeysToRotate, "key")}" : null;
         }
     }
+
+    private static uint MtuOf(ulong given) =>
+        given is > 0 and <= ushort.MaxValue ? (uint)given : throw new UserException($"invalid MTU {given}: expected one such as 1420");
 
     private static async Task<EncryptionStatus> UpdateAsync(
         TrafficEncryption.TrafficEncryptionClient client, UpdateEncryptionRequest request, CancellationToken ct)

@@ -70,7 +70,12 @@ internal static class EncryptionSection
         }
         string phase = settings.Phase.ToString().ToLowerInvariant();
         string waiting = status.AwaitedNodes > 0 ? $", waiting for {UserText.Count(status.AwaitedNodes, "node")}" : "";
-        return $"Traffic between nodes: encryption is being turned {(settings.Enabled ? "on" : "off")}; phase {phase}{waiting}";
+        return "Traffic between nodes: " + settings switch
+        {
+            { Enabled: true, Phase: EncryptionPhase.Require } => $"encryption is required{waiting}",
+            { Enabled: false, Phase: EncryptionPhase.Off } => $"encryption is set to off{waiting}",
+            _ => $"encryption is being turned {(settings.Enabled ? "on" : "off")}; phase {phase}{waiting}",
+        };
     }
 
     public static IEnumerable<string> Awaited(EncryptionStatus status) => status.Awaited.Select(

@@ -15,7 +15,9 @@ internal static class RouteCommands
     public static Command All() => CommandFactory.Group(
         "route", "HTTP routes and their certificates",
         CommandFactory.Make("ca", "Print the certificate of the CA that signs for private host names", PrintCaAsync),
+        CommandFactory.Make("logs", "Show the latest requests for a host, up to 100 from each router", LogsAsync, Host),
         CommandFactory.Make("ls", "List routes, with their certificates and their traffic in the last minute", ListAsync),
+        MiddlewareCommands.All(),
         CommandFactory.Make("renew", "Order a host's ACME certificate again, without waiting for its renewal time", RenewAsync, Host),
         CommandFactory.Make("why", "Explain how the requests for a host or URL are served, or why they are not", WhyAsync, Host));
 
@@ -38,6 +40,22 @@ internal static class RouteCommands
         {
             s.Errors.WriteLine("Warning: no router is connected, so no route is served; see swarmctl route why HOST");
         }
+    }
+
+    private static async Task LogsAsync(Session s, CancellationToken ct)
+    {
+        string host = HostOf(s) is { Length: > 0 } name ? name : "*";
+        RouteLogsResponse logs = await ResponseAsync(RouteCalls.Routes(s).LogsAsync(new() { Host = host }, cancellationToken: ct));
+        if (logs.SilentRouters.Count > 0)
+        {
+            s.Around.Warn($"the requests of these routers are missing, as they did not respond: {OneLine.Of(string.Join(", ", logs.SilentRouters))}");
+        }
+        if (s.Json)
+        {
+            s.WriteJson(logs.Requests);
+            return;
+        }
+        s.Output.Write(RouteText.Table(logs.Requests));
     }
 
     private static async Task RenewAsync(Session s, CancellationToken ct)

@@ -33,6 +33,23 @@ internal static class RouteText
         return table;
     }
 
+    public static TabText Table(IEnumerable<LoggedRequest> requests)
+    {
+        TabText table = TabText.ForList().Header("Time", "Client", "Status", "Duration", "Router", "Task", "Request");
+        foreach (LoggedRequest request in requests)
+        {
+            table.Line(Cells(
+                request.Time.ToDateTime().ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
+                request.Client,
+                $"{request.Status}",
+                $"{Number(request.Seconds * 1000)} ms",
+                request.Router,
+                request.Task.Length > 0 ? request.Task : "-",
+                $"{request.Method} {request.Host}{request.Target}"));
+        }
+        return table;
+    }
+
     public static void WriteExplanation(TextWriter output, ExplainRouteResponse host, DateTimeOffset now)
     {
         output.WriteLine(OneLine.Of(host.Summary));
@@ -80,6 +97,11 @@ internal static class RouteText
             ("ACME directory", settings.AcmeDirectory),
             ("ACME email", settings.AcmeEmail),
             ("ACME server CA", settings.AcmeCa.Length > 0 ? "custom" : ""),
+            ("ACME DNS provider", settings.AcmeDns?.Provider ?? ""),
+            ("ACME DNS domains", string.Join(',', settings.AcmeDns?.Domains ?? [])),
+            ("ACME DNS flags", string.Join(' ', settings.AcmeDns?.Flags ?? [])),
+            ("Redirect to HTTPS", settings.RedirectsToHttps ? "yes" : ""),
+            ("Expose by default", settings.ExposesByDefault ? "yes" : ""),
             ("Console host", settings.ConsoleHost),
             ("Entry points", string.Join(',', settings.EntryPoints)),
             ("Workers allowed to route", string.Join(' ', settings.RouterNodeIds)),

@@ -22,8 +22,16 @@ internal static class RoutingFlags
         "--console-host", "Host name for the console's certificate, which no service can route", "host");
     private static readonly Option<string> EntryPoints = CommonFlags.Text(
         "--router-entry-points", "Entry points of Traefik's labels that routers serve (empty: web,websecure,http,https)", "list");
+    private static readonly Option<bool> ExposeByDefault = new("--router-expose-by-default")
+    {
+        Description = "Serve Traefik's labels of services that lack traefik.enable (=false turns it off)",
+    };
+    private static readonly Option<bool> RedirectHttps = new("--router-redirect-https")
+    {
+        Description = "Redirect HTTP to HTTPS for all routes that serve HTTPS (=false turns it off)",
+    };
 
-    public static Option[] All => [AcmeCa, AcmeDirectory, AcmeEmail, ConsoleHost, EntryPoints];
+    public static Option[] All => [AcmeCa, AcmeDirectory, .. DnsFlags.All, AcmeEmail, ConsoleHost, EntryPoints, ExposeByDefault, RedirectHttps];
 
     public static async Task ApplyAsync(Session s, CancellationToken ct)
     {
@@ -33,6 +41,7 @@ internal static class RoutingFlags
         string? ca = s.Has(AcmeCa) ? await ReadCaAsync(s, s.Text(AcmeCa, ""), ct)
             : s.Text(AcmeDirectory, "").StartsWith("letsencrypt", StringComparison.Ordinal) ? ""
             : null;
+        Action<RoutingSettings> changeDns = await DnsFlags.ReadAsync(s, ct);
         await RouteCalls.ChangeSettingsAsync(s, Merge, ct);
         if (directory is { Length: > 0 })
         {
@@ -45,6 +54,9 @@ internal static class RoutingFlags
             settings.AcmeCa = ca ?? settings.AcmeCa;
             settings.AcmeEmail = s.Text(AcmeEmail, settings.AcmeEmail);
             settings.ConsoleHost = s.Text(ConsoleHost, settings.ConsoleHost);
+            settings.ExposesByDefault = s.Has(ExposeByDefault) ? s.Flags.GetValue(ExposeByDefault) : settings.ExposesByDefault;
+            settings.RedirectsToHttps = s.Has(RedirectHttps) ? s.Flags.GetValue(RedirectHttps) : settings.RedirectsToHttps;
+            changeDns(settings);
             string names = s.Text(EntryPoints, string.Join(',', settings.EntryPoints));
             settings.EntryPoints.Clear();
             settings.EntryPoints.Add(names.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
@@ -14,6 +15,9 @@ namespace Skep.Manager.Certificates;
 /// </summary>
 internal static class RootRotations
 {
+    private const int MinRsaBits = 2048;
+
+    private static readonly ECCurve[] Curves = [ECCurve.NamedCurves.nistP256, ECCurve.NamedCurves.nistP384, ECCurve.NamedCurves.nistP521];
     private static readonly TimeSpan MinValidity = TimeSpan.FromDays(365), ExpectedTime = TimeSpan.FromMinutes(10);
 
     /// <summary>Whether a spec asks for another root CA. One that omits the counter does not, unlike in SwarmKit.</summary>
@@ -30,6 +34,10 @@ internal static class RootRotations
         if (IssuerKeyOf(next) == IssuerKeyOf(present))
         {
             throw Refusal.Invalid("the new root CA has the key of the present one: create another key, or omit both to have one created");
+        }
+        if (present.Roots.Any(ForbidsIntermediates))
+        {
+            throw Refusal.Precondition("the present root CA cannot sign a successor, because its path length is 0: create a new cluster");
         }
         stored.LastForcedRotation = Math.Max(stored.LastForcedRotation, wanted.ForceRotate);
         stored.RootRotation = new()
@@ -71,13 +79,26 @@ internal static class RootRotations
             var text = new ProblemText(
                 "rotation",
                 $"The old root CA is still trusted, because the rotation waits for {UserText.Count(nodes.Count, "node")}: {names}",
-                "Start the nodes that are down, or remove them: swarmctl node rm --force NODE",
+                nodes.Exists(LostTasks.IsDown)
+                    ? "Start the nodes that are down, or remove them: swarmctl node rm --force NODE"
+                    : "If this lasts, look for \"failed to renew the certificate\" in the logs of these nodes",
                 "nodes");
             yield return new("root-ca", "cluster", V1.ProblemSeverity.Warning, ExpectedTime, () => text);
         }
     }
 
     private static ByteString IssuerKeyOf(RootCa root) => ByteString.CopyFrom(root.Roots[0].PublicKey.ExportSubjectPublicKeyInfo());
+
+    private static bool ForbidsIntermediates(X509Certificate2 root) =>
+        root.Extensions.OfType<X509BasicConstraintsExtension>().Any(static e => e is { HasPathLengthConstraint: true, PathLengthConstraint: 0 });
+
+    // OpenSSL refuses weaker keys, and Docker Engines other curves.
+    private static bool HasAcceptedKey(X509Certificate2 root)
+    {
+        using RSA? rsa = root.GetRSAPublicKey();
+        using ECDsa? ecdsa = root.GetECDsaPublicKey();
+        return rsa?.KeySize >= MinRsaBits || Curves.Any(curve => curve.Oid.Value == ecdsa?.ExportParameters(false).Curve.Oid?.Value);
+    }
 
     private static RootCa Read(CAConfig wanted, DateTimeOffset now)
     {
@@ -95,6 +116,14 @@ internal static class RootRotations
             if (only.NotAfter.ToUniversalTime() < now + MinValidity)
             {
                 throw new CertificateException("it must be valid for at least one more year");
+            }
+            if (ForbidsIntermediates(only))
+            {
+                throw new CertificateException("its path length is 0, so it could never sign a successor; create it without pathlen");
+            }
+            if (!HasAcceptedKey(only))
+            {
+                throw new CertificateException($"TLS needs an RSA key of at least {MinRsaBits} bits, or one on P-256, P-384 or P-521");
             }
             root.CheckSigning(now);
             return root;

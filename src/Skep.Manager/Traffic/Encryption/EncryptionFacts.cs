@@ -28,6 +28,10 @@ internal sealed class EncryptionFacts(IStoreLists lists)
     public IReadOnlyList<Node> Ahead =>
         field ??= [.. Members.Where(node => !LostTasks.IsDown(node) && EncryptionLabels.AppliedBy(node).Step > (Settings?.Step ?? 0))];
 
+    /// <summary>The nodes with a key that would not learn of another node's new one.</summary>
+    public IEnumerable<Node> Disconnected =>
+        Members.Where(node => node.Status?.State != NodeStatus.Types.State.Ready && Peers.ContainsKey(node.Id));
+
     public bool HasConfirmed(Node node) => EncryptionLabels.AppliedBy(node).Step == Settings?.Step;
 
     /// <summary>Why a node cannot take part, and the fix; null if it can.</summary>

@@ -37,7 +37,7 @@ internal sealed class EncryptionReport(EncryptionFacts facts, Func<string, strin
             IsComplete = awaited.Length == 0 && settings.Phase == (settings.Enabled ? EncryptionPhase.Require : EncryptionPhase.Off),
             Awaited = { awaited.OrderBy(node => WhyAwaited(node) is null).Take(MaxAwaited).Select(Describe) },
             AwaitedNodes = (uint)awaited.Length,
-            KeysToRotate = (uint)EncryptionSwitch.WithOldKey(facts).Count(static node => !LostTasks.IsDown(node)),
+            KeysToRotate = (uint)EncryptionSwitch.WithOldKey(facts).Count(),
             NotCovered = { settings.Enabled ? NotCovered() : [] },
             UserspaceNodes = (uint)facts.Members.Count(static node => EncryptionLabels.OfferOf(node)?.IsUserspace == true),
         };
@@ -67,6 +67,14 @@ internal sealed class EncryptionReport(EncryptionFacts facts, Func<string, strin
         else if (Status() is { IsComplete: false } status)
         {
             yield return New(ProblemSeverity.Warning, SwitchTime, SummaryOf(status), FixOf(status));
+        }
+        else if (EncryptionSwitch.WithOldKey(facts).Any() && facts.Disconnected.ToList() is [_, ..] absent)
+        {
+            yield return New(
+                ProblemSeverity.Warning,
+                SwitchTime,
+                $"Old WireGuard keys are still in use, because their replacement waits for {Names(absent)}",
+                EncryptionRequests.StartOrRemove);
         }
     }
 

@@ -9,6 +9,8 @@ namespace Skep.Manager.Encryption;
 /// <summary>Validates a request to change the encryption of traffic, and turns it into settings. Pure.</summary>
 internal static class EncryptionRequests
 {
+    public const string StartOrRemove = "Start the nodes that are down, or remove them: swarmctl node rm --force NODE";
+
     // Reserved for benchmarks, so no provider routes it.
     private const string DefaultSubnet = "198.19.0.0/16";
 
@@ -24,6 +26,7 @@ internal static class EncryptionRequests
         if (request.Subnet.Length > 0 && ParseSubnet(request.Subnet) is var subnet && subnet != next.Subnet)
         {
             next.Subnet = wasOff ? subnet : throw Refusal.Precondition("the subnet can be changed only while encryption is off");
+            CheckSubnet(IPNetwork.Parse(subnet), facts);
         }
         next.MaxMtu = request.MaxMtu switch
         {
@@ -43,6 +46,10 @@ internal static class EncryptionRequests
         }
         if (request.RotateKeys)
         {
+            if (facts.Disconnected.Select(NodeNames.Of).ToList() is [_, ..] absent)
+            {
+                throw Refusal.Precondition($"{UserText.List(absent)} would keep the old key, and not learn the new ones. {StartOrRemove}");
+            }
             next.KeyRotation += next.Enabled ? 1u : throw Refusal.Precondition("there are no keys to replace: traffic is not encrypted");
         }
         return next;

@@ -77,8 +77,8 @@ internal static class EncryptionSwitch
     // One at a time, because each costs a short gap.
     private static Node? NextToRotate(EncryptionFacts facts)
     {
-        Node[] due = [.. WithOldKey(facts).Where(static node => !LostTasks.IsDown(node) && EncryptionLabels.OfferOf(node) is not null)];
-        return Array.Exists(due, node => IsRotating(facts.Peers[node.Id])) ? null : due.FirstOrDefault();
+        Node[] due = [.. WithOldKey(facts).Where(static node => EncryptionLabels.OfferOf(node) is not null)];
+        return facts.Disconnected.Any() || Array.Exists(due, node => IsRotating(facts.Peers[node.Id])) ? null : due.FirstOrDefault();
     }
 
     private static List<(string, WireGuardPeer?)> AcceptKeys(EncryptionFacts facts, EncryptionSettings settings)

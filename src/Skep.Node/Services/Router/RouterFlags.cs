@@ -18,7 +18,16 @@ internal static class RouterFlags
         HelpName = "ipNet",
     };
 
-    public static readonly ServiceDefinition Service = new("HTTP router", [Http, Https, TrustedProxy], Check, Ports)
+    public static readonly Option<bool> ProxyProtocol = new("--router-proxy-protocol")
+    {
+        Description = "Accept the PROXY protocol from those proxies",
+    };
+    public static readonly Option<string> HealthPath = Flag.Text(
+        "--router-health-path", "Path at which the router itself responds with 200, for the checks of a load balancer");
+    public static readonly Option<string> AccessLog = Flag.Text("--router-access-log", "File to which the router appends a line per request");
+
+    public static readonly ServiceDefinition Service = new(
+        "HTTP router", [Http, Https, TrustedProxy, ProxyProtocol, HealthPath, AccessLog], Check, Ports)
     {
         Labels = static node => Ports(node.ServiceFlags) is [_, ..] ports
             ? [new(RouterLabel.OfNode, string.Join(',', ports.Select(static port => port.Address)))]
@@ -55,11 +64,25 @@ internal static class RouterFlags
             $"{TrustedProxy.Name} {text}: expected an IP address, or a network's first address and prefix length, such as 192.0.2.0/24");
     }
 
+    private static bool IsInPlainPath(char c) => char.IsAsciiLetterOrDigit(c) || c is '/' or '-' or '_' or '.';
+
     private static void Check(ParseResult flags)
     {
         if (TrustedProxies(flags).Length > 0 && !IsEnabled(flags))
         {
             throw new NodeStartException($"{TrustedProxy.Name} needs {Http.Name} or {Https.Name}: add one, for example {Http.Name} :80");
+        }
+        if (Array.Find([HealthPath, AccessLog], flag => flags.GetValue(flag) is not null) is { } unused && !IsEnabled(flags))
+        {
+            throw new NodeStartException($"{unused.Name} needs {Http.Name} or {Https.Name}: add one, for example {Http.Name} :80");
+        }
+        if (flags.GetValue(ProxyProtocol) && TrustedProxies(flags).Length == 0)
+        {
+            throw new NodeStartException($"{ProxyProtocol.Name} needs {TrustedProxy.Name}: name the addresses of the load balancer");
+        }
+        if (flags.GetValue(HealthPath) is { } path && (path.Length < 2 || path[0] != '/' || !path.All(IsInPlainPath)))
+        {
+            throw new NodeStartException($"{HealthPath.Name} {path}: expected a path that no site uses, such as /router-health");
         }
         if (Listen(flags) is ({ } http, { } https) && http.Port == https.Port
             && (http.Address.Equals(https.Address) || ListenAddress.IsWildcard(http.Address) || ListenAddress.IsWildcard(https.Address)))

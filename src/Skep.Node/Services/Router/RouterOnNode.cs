@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Skep.Agent;
+using Skep.Node.Addresses;
 using Skep.Node.Metrics;
 using Skep.Router;
 
@@ -44,6 +45,10 @@ internal sealed class RouterOnNode : INodeService
                 Http = http,
                 Https = https,
                 TrustedProxies = RouterFlags.TrustedProxies(flags),
+                AcceptsProxyProtocol = flags.GetValue(RouterFlags.ProxyProtocol),
+                HealthPath = flags.GetValue(RouterFlags.HealthPath),
+                AccessLog = flags.GetValue(RouterFlags.AccessLog),
+                IsInternal = IsOnContainerNetwork,
                 Connect = agent.Network.ConnectAsync,
                 Time = node.Time,
                 Meter = _meter,
@@ -100,4 +105,10 @@ internal sealed class RouterOnNode : INodeService
         _meter.Dispose();
         _stopping.Dispose();
     }
+
+    // The machine reaches the containers on all its bridges, and a container only those on its own.
+    private static bool IsOnContainerNetwork(IPAddress address) => MachineInterfaces.List()
+        .Where(static link => LinkNames.IsForContainers(link.Name) || LinkNames.IsSkeps(link.Name))
+        .SelectMany(static link => link.GetIPProperties().UnicastAddresses)
+        .Any(own => new IPNetwork(own.Address, own.PrefixLength).Contains(address));
 }

@@ -144,6 +144,10 @@ public sealed partial class ControlService
                         $"{KindOf<T>()} '{ContentOf(file).Annotations?.Name}' is in use by the following "
                         + $"{(users.Count == 1 ? "service" : "services")}: {string.Join(", ", users)}");
                 }
+                if (SharedKinds.Routing.All(tx).Any(settings => settings.Value.AcmeDns?.SecretId == file.Id))
+                {
+                    throw Refusal.Invalid($"secret '{secret}' is in use for validation by DNS: set another with --acme-dns-secret first");
+                }
                 tx.Remove<T>(id);
             },
             context);

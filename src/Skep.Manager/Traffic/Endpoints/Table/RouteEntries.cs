@@ -17,7 +17,7 @@ namespace Skep.Manager.Endpoints.Table;
 internal sealed class RouteEntries(Topics topics, IStoreLists objects, HashSet<string> changedNodes)
 {
     private readonly RouteIndex _index = new(objects);
-    private readonly Dictionary<string, uint[]> _ports = new(StringComparer.Ordinal);
+    private readonly RoutedPorts _ports = new();
     private readonly Dictionary<string, Node> _nodes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _routers = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (SwarmTask Task, bool IsWithdrawn)> _tasks = new(StringComparer.Ordinal);
@@ -78,25 +78,34 @@ internal sealed class RouteEntries(Topics topics, IStoreLists objects, HashSet<s
         foreach (string id in _index.TakeChanged())
         {
             HttpRoute[] routes = PublishedRoutesOf(id);
-            topics.Set(topics.Routes, $"routes/{id}", routes.Length == 0 ? null : new()
-            {
-                Routes = new() { ServiceId = id, ServiceName = _index.Services[id].Spec.Annotations.Name, Routes = { routes } },
-            });
-            uint[] ports =
-                [.. routes.Where(static r => r is { Problem: "", Port: > 0 }).Select(static r => r.Port).Distinct().Order()];
-            _ports.Remove(id, out uint[]? before);
-            if (ports.Length > 0)
-            {
-                _ports[id] = ports;
-            }
-            foreach (string taskId in ports.SequenceEqual(before ?? []) ? [] : _tasksOfService.Of(id))
+            topics.Set(topics.Routes, $"routes/{id}", routes.Length == 0 ? null : new() { Routes = EntryOf(id, routes) });
+            foreach (string taskId in _ports.Set(id, routes).SelectMany(_tasksOfService.Of))
             {
                 PublishTask(taskId);
             }
         }
     }
 
+    private static bool IsGuard(HttpMiddleware step) =>
+        step.BasicAuth is not null || step.ForwardAuth is not null || step.AllowList is not null || step.RateLimit is not null;
+
     private static (bool IsDown, string Address) StateOf(Node? node) => (TaskFacts.IsUnreachable(node), AddressOf(node));
+
+    // A router of an earlier release ignores conditions. It must refuse such a route if that has middlewares, and not see it otherwise.
+    private RoutesEntry EntryOf(string id, HttpRoute[] routes)
+    {
+        var entry = new RoutesEntry { ServiceId = id, ServiceName = _index.Services[id].Spec.Annotations.Name };
+        foreach (HttpRoute route in routes)
+        {
+            bool isHidden = route is { Condition: not null, Middlewares.Count: 0, Problem: "" };
+            if (route.Condition is not null && !isHidden)
+            {
+                route.Middlewares.Add(new HttpMiddleware { NeedsCondition = true });
+            }
+            (isHidden ? entry.ConditionalRoutes : entry.Routes).Add(route);
+        }
+        return entry;
+    }
 
     // A route with a login stays without its claim if it lies within one that the service holds, which would otherwise serve its path.
     private HttpRoute[] PublishedRoutesOf(string id)
@@ -105,7 +114,7 @@ internal sealed class RouteEntries(Topics topics, IStoreLists objects, HashSet<s
         return
         [
             .. byClaim[true],
-            .. byClaim[false].Where(r => (r.Problem != "" || r.Middlewares.Any(static m => m.BasicAuth is not null))
+            .. byClaim[false].Where(r => (r.Problem != "" || r.Middlewares.Any(IsGuard))
                 && byClaim[true].Any(held => held.Host == r.Host && r.Path.StartsWith(held.Path, StringComparison.Ordinal))),
         ];
     }
@@ -142,7 +151,7 @@ internal sealed class RouteEntries(Topics topics, IStoreLists objects, HashSet<s
     {
         (SwarmTask task, bool isWithdrawn) = _tasks[id];
         Node? node = _nodes.GetValueOrDefault(task.NodeId);
-        SetEntry(task, !_ports.TryGetValue(task.ServiceId, out uint[]? ports) ? null : new()
+        SetEntry(task, _ports.Of(task.ServiceId) is not [_, ..] ports ? null : new()
         {
             TaskId = id,
             ServiceId = task.ServiceId,
@@ -151,6 +160,7 @@ internal sealed class RouteEntries(Topics topics, IStoreLists objects, HashSet<s
             Ports = { ports },
             Serving = RoutedTasks.IsServing(task, node) && !isWithdrawn,
             HostAddress = RoutedTasks.IsOnHostNetwork(task) ? AddressOf(node) : "",
+            IsNodeDown = TaskFacts.IsUnreachable(node),
         });
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Text.Json;
 
 namespace Skep.Manager.Routing.Acme;
@@ -39,8 +40,11 @@ internal sealed class AcmeClient(string directoryUrl, HttpMessageHandler handler
         PostAsync(account, account.Url, AcmeJson.Object(json => WriteContact(json, email)), ct);
 
     /// <summary>Returns the new order's URL.</summary>
-    public async Task<string> PlaceOrderAsync(AcmeAccount account, string host, CancellationToken ct)
+    /// <param name="replaces">The ID of the certificate that it renews, which exempts it from some rate limits; or null.</param>
+    public async Task<string> PlaceOrderAsync(AcmeAccount account, string host, string? replaces, CancellationToken ct)
     {
+        Endpoints endpoints = await EndpointsAsync(ct);
+        bool namesPredecessor = replaces is not null && endpoints.RenewalInfo is not null;
         byte[] payload = AcmeJson.Object(json =>
         {
             json.WriteStartArray("identifiers");
@@ -49,8 +53,34 @@ internal sealed class AcmeClient(string directoryUrl, HttpMessageHandler handler
             json.WriteString("value", host);
             json.WriteEndObject();
             json.WriteEndArray();
+            if (namesPredecessor)
+            {
+                json.WriteString("replaces", replaces);
+            }
         });
-        return AcmeJson.HttpsUrl((await PostAsync(account, (await EndpointsAsync(ct)).NewOrder, payload, ct)).Location, "the order");
+        try
+        {
+            return AcmeJson.HttpsUrl((await PostAsync(account, endpoints.NewOrder, payload, ct)).Location, "the order");
+        }
+        catch (AcmeException e) when (namesPredecessor && e.Fault == AcmeFault.Refused)
+        {
+            // An abandoned order has replaced the certificate already, or another account has ordered it.
+            return await PlaceOrderAsync(account, host, replaces: null, ct);
+        }
+    }
+
+    /// <summary>When the authority wants a certificate renewed (RFC 9773); null if it gives no such advice.</summary>
+    public async Task<(DateTimeOffset Start, DateTimeOffset End)?> GetRenewalWindowAsync(string certificateId, CancellationToken ct)
+    {
+        if ((await EndpointsAsync(ct)).RenewalInfo is not { } url)
+        {
+            return null;
+        }
+        JsonElement window = (await _transport.ReadAsync(HttpMethod.Get, $"{url.TrimEnd('/')}/{certificateId}", ct)).Json.Member("suggestedWindow");
+        return DateTimeOffset.TryParse(window.Text("start"), CultureInfo.InvariantCulture, out DateTimeOffset start)
+            && DateTimeOffset.TryParse(window.Text("end"), CultureInfo.InvariantCulture, out DateTimeOffset end) && start <= end
+            ? (start, end)
+            : throw AcmeException.Malformed("the renewal information has no valid window");
     }
 
     public async Task<AcmeOrder> GetOrderAsync(AcmeAccount account, string url, CancellationToken ct) =>
@@ -119,8 +149,14 @@ internal sealed class AcmeClient(string directoryUrl, HttpMessageHandler handler
         JsonElement json = (await _transport.ReadAsync(HttpMethod.Get, AcmeJson.HttpsUrl(directoryUrl, "the directory"), ct)).Json;
         return _endpoints = json.Text("newNonce") is null
             ? throw AcmeException.Malformed("the response is not an ACME directory")
-            : new(json.Url("newNonce"), json.Url("newAccount"), json.Url("newOrder"), time.GetTimestamp());
+            : new(json.Url("newNonce"), json.Url("newAccount"), json.Url("newOrder"), time.GetTimestamp())
+            {
+                RenewalInfo = json.Text("renewalInfo") is null ? null : json.Url("renewalInfo"),
+            };
     }
 
-    private sealed record Endpoints(string NewNonce, string NewAccount, string NewOrder, long ReadAt);
+    private sealed record Endpoints(string NewNonce, string NewAccount, string NewOrder, long ReadAt)
+    {
+        public string? RenewalInfo { get; init; }
+    }
 }

@@ -11,11 +11,16 @@ internal sealed class CertificateKeeper(OrderContext context) : StoreWorker
 {
     public const int MaxAttempts = 8;
 
+    // Among the attempts, which are by host.
+    private const string RenewalCheckKey = "";
+
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan RouterCheckInterval = TimeSpan.FromSeconds(1);
 
     // Routers need a moment to connect to a new leader.
     private static readonly TimeSpan RouterGrace = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan FirstRenewalCheck = TimeSpan.FromMinutes(10);
 
     private readonly ClusterStore _store = context.Store;
     private readonly Dictionary<string, Task> _attempts = [];
@@ -23,6 +28,7 @@ internal sealed class CertificateKeeper(OrderContext context) : StoreWorker
     private DateTimeOffset _loadedAt;
     private DateTimeOffset _checkedAt;
     private DateTimeOffset _plannedAt;
+    private DateTimeOffset _renewalCheckAt;
     private DateTimeOffset? _due;
     private bool _awaitsRouter;
 
@@ -37,7 +43,8 @@ internal sealed class CertificateKeeper(OrderContext context) : StoreWorker
 
     private DateTimeOffset Now => context.Time.GetUtcNow();
 
-    public override void Load(IStoreLists view) => (_loadedAt, _plannedAt, _due) = (Now, DateTimeOffset.MinValue, DateTimeOffset.MinValue);
+    public override void Load(IStoreLists view) =>
+        (_loadedAt, _plannedAt, _due, _renewalCheckAt) = (Now, DateTimeOffset.MinValue, DateTimeOffset.MinValue, Now + FirstRenewalCheck);
 
     public override void Observe(StoreCommit commit)
     {
@@ -98,22 +105,44 @@ internal sealed class CertificateKeeper(OrderContext context) : StoreWorker
         await SignAsync(plan.ToSign, ct);
 
         bool hasRouter = context.HasRouter();
-        ILookup<bool, string> canStart = plan.ToOrder.ToLookup(host => hasRouter || facts.OrderOf(host)?.Placed is not null);
-        foreach (string host in canStart[true].Take(MaxAttempts - _attempts.Count))
+        var sites = facts.Sites.ToDictionary(static site => site.Host);
+        ILookup<bool, string> canStart = plan.ToOrder.ToLookup(host => hasRouter || sites[host].UsesDns || facts.OrderOf(host)?.Placed is not null);
+
+        // One at a time, because a host and the wildcard below it are validated by the same record.
+        int freeForDns = _attempts.Keys.Any(host => sites.GetValueOrDefault(host)?.UsesDns == true) ? 0 : 1;
+        ILookup<bool, Site> byDns = canStart[true].Select(host => sites[host]).ToLookup(static site => site.UsesDns);
+        foreach (Site site in byDns[true].Take(freeForDns).Concat(byDns[false]).Take(MaxAttempts - _attempts.Count))
         {
-            _session ??= new(
-                _store,
-                facts.Settings,
-                new AcmeClient(facts.Settings.AcmeDirectory, context.CreateHandler(facts.Settings.AcmeCa), context.Time),
-                context.Logger,
-                ct);
-            _attempts[host] = new OrderAttempt(context, _session, host, facts.Orders.GetValueOrDefault(host)).RunAsync();
+            _attempts[site.Host] = new OrderAttempt(context, SessionFor(facts, ct), site, facts.Orders.GetValueOrDefault(site.Host)).RunAsync();
         }
+        CheckRenewals(facts, ct);
         _awaitsRouter = canStart[false].Any();
         if (_awaitsRouter)
         {
             await ReportNoRouterAsync(canStart[false], facts, ct);
         }
+    }
+
+    private AcmeSession SessionFor(SiteFacts facts, CancellationToken ct) => _session ??= new(
+        _store,
+        facts.Settings,
+        new AcmeClient(facts.Settings.AcmeDirectory, context.CreateHandler(facts.Settings.AcmeCa), context.Time),
+        context.Logger,
+        ct);
+
+    private void CheckRenewals(SiteFacts facts, CancellationToken ct)
+    {
+        List<Site> renewed = [.. facts.Sites.Where(site => site.Issued is not null && facts.NextOrderAt(site) is not null)];
+        if (renewed.Count == 0 || _attempts.ContainsKey(RenewalCheckKey))
+        {
+            return;
+        }
+        if (_renewalCheckAt <= Now)
+        {
+            _renewalCheckAt = Now + RenewalCheck.Interval;
+            _attempts[RenewalCheckKey] = RenewalCheck.RunAsync(context, SessionFor(facts, ct), renewed);
+        }
+        _due = new[] { _due, _renewalCheckAt }.Min();
     }
 
     private async Task SignAsync(IReadOnlyList<string> hosts, CancellationToken ct)

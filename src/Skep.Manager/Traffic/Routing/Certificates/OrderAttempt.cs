@@ -15,13 +15,17 @@ namespace Skep.Manager.Routing.Certificates;
 /// the authority's status of the order selects the next step. Another leader can therefore continue at any point, with the same order.
 /// </summary>
 /// <param name="stored">The host's record as the store has it. The attempt stops if anything else changes it.</param>
-internal sealed class OrderAttempt(OrderContext context, AcmeSession session, string host, StoredAcmeOrder? stored)
+internal sealed class OrderAttempt(OrderContext context, AcmeSession session, Site site, StoredAcmeOrder? stored)
 {
     private const int MaxPolls = 30;
     private const int MaxCommonNameLength = 64;
 
     private static readonly TimeSpan RouterTimeout = TimeSpan.FromSeconds(15);
 
+    // An authority that reads from replicas may not find an order that it has just created.
+    private static readonly TimeSpan ReplicationTime = TimeSpan.FromMinutes(10);
+
+    private readonly string _host = site.Host;
     private readonly AcmeClient _client = session.Client;
     private readonly CancellationToken _ct = session.Ending;
     private readonly StoredAcmeOrder _order =
@@ -37,9 +41,9 @@ internal sealed class OrderAttempt(OrderContext context, AcmeSession session, st
             if (await TryAdvanceAsync() is { } failure)
             {
                 StoredAcmeOrder failed = OrderBackoff.AfterFailure(_order, failure, Now);
-                await WriteAsync(tx => StoredCertificates.Orders.Put(tx, host, failed));
+                await WriteAsync(tx => StoredCertificates.Orders.Put(tx, _host, failed));
                 context.Counts.Add(failure);
-                SiteCertificateLog.OrderFailed(context.Logger, host, failure.Problem, OrderBackoff.DueAt(failed));
+                SiteCertificateLog.OrderFailed(context.Logger, _host, failure.Problem, OrderBackoff.DueAt(failed));
             }
         }
         catch (SupersededException)
@@ -52,17 +56,39 @@ internal sealed class OrderAttempt(OrderContext context, AcmeSession session, st
     {
         try
         {
-            return await AdvanceAsync(await session.AccountAsync());
+            AcmeAccount account = await session.AccountAsync();
+            return await (site.UsesDns ? ObtainByDnsAsync(account) : AdvanceAsync(account));
         }
         catch (AcmeException e)
         {
             var failure = OrderFailure.OfRequest(e, session.Settings.AcmeDirectory);
+            if (e.IsNotFound && Now - _order.Placed?.PlacedAt.ToDateTimeOffset() < ReplicationTime)
+            {
+                return OrderFailure.YoungOrderNotFound;
+            }
             if (e.Problem?.Type is "accountDoesNotExist" or "unauthorized" or "malformed")
             {
                 await session.DoubtAccountAsync();
             }
             return e.Problem?.Type == "accountDoesNotExist" ? failure with { IsOutage = true, EndsOrder = true }
                 : failure with { EndsOrder = e.IsNotFound };
+        }
+    }
+
+    // lego does all in one run, so a leader that takes over starts another order.
+    private async Task<OrderFailure?> ObtainByDnsAsync(AcmeAccount account)
+    {
+        _order.Placed = null;
+        await SaveAsync("waiting for lego to validate the host by DNS");
+        string key = PemBundle.NewKey();
+        try
+        {
+            Dictionary<string, string> credentials = context.Store.Read(view => DnsValidation.CredentialsOf(session.Settings.AcmeDns, view));
+            return await StoreAsync(await Lego.ObtainAsync(session.Settings, credentials, account, SigningRequest(key), _ct), key);
+        }
+        catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
+        {
+            return OrderFailure.OfLego(e, _host);
         }
     }
 
@@ -74,7 +100,7 @@ internal sealed class OrderAttempt(OrderContext context, AcmeSession session, st
             // leaves an order behind that nobody finalizes.
             _order.Placed = null;
             await SaveAsync("placing the order");
-            string url = await _client.PlaceOrderAsync(account, host, _ct);
+            string url = await _client.PlaceOrderAsync(account, _host, RenewalCheck.IdOf(site, session.Settings), _ct);
             _order.Placed = new() { Url = url, AccountUrl = account.Url, Key = PemBundle.NewKey(), PlacedAt = Now.ToTimestamp() };
             await SaveAsync("reading the authority's challenge");
         }
@@ -83,7 +109,7 @@ internal sealed class OrderAttempt(OrderContext context, AcmeSession session, st
         {
             try
             {
-                order = await _client.FinalizeAsync(account, order, SigningRequest(), _ct);
+                order = await _client.FinalizeAsync(account, order, SigningRequest(_order.Placed.Key), _ct);
             }
             catch (AcmeException e) when (e.Problem?.Type == "orderNotReady")
             {
@@ -93,8 +119,8 @@ internal sealed class OrderAttempt(OrderContext context, AcmeSession session, st
         return order.Status switch
         {
             "pending" => await AuthorizeAsync(account, order),
-            "valid" => await StoreAsync(await _client.DownloadAsync(account, order.Certificate!, _ct)),
-            "invalid" => OrderFailure.OfValidation(await ErrorOfAsync(account, order), host),
+            "valid" => await StoreAsync(await _client.DownloadAsync(account, order.Certificate!, _ct), _order.Placed.Key),
+            "invalid" => OrderFailure.OfValidation(await ErrorOfAsync(account, order), _host),
             _ => await PollLaterAsync("issue the certificate", order.RetryAfter, mayAbandon: false),
         };
     }
@@ -105,11 +131,11 @@ internal sealed class OrderAttempt(OrderContext context, AcmeSession session, st
         switch (authorization)
         {
             case { Status: not ("pending" or "valid") }:
-                return OrderFailure.OfValidation(authorization.Error, host);
+                return OrderFailure.OfValidation(authorization.Error, _host);
             case { Status: "pending", Challenge: null }:
                 return OrderFailure.OfAuthority("offers no HTTP-01 challenge");
             case { Challenge: { } http } when !_order.Placed.IsValidating:
-                _order.Placed.Challenge = new() { Host = host, Token = http.Token, Response = account.KeyAuthorization(http.Token) };
+                _order.Placed.Challenge = new() { Host = _host, Token = http.Token, Response = account.KeyAuthorization(http.Token) };
                 await SaveAsync("waiting for the routers to get the challenge");
                 if (await context.UntilAppliedAsync(_order.Placed.Challenge, RouterTimeout, _ct) is not [] and var missing)
                 {
@@ -140,40 +166,40 @@ internal sealed class OrderAttempt(OrderContext context, AcmeSession session, st
         return null;
     }
 
-    private async Task<OrderFailure?> StoreAsync(byte[] chain)
+    private async Task<OrderFailure?> StoreAsync(byte[] chain, string key)
     {
         PemBundle bundle;
         try
         {
-            bundle = PemBundle.Parse([.. chain, .. Encoding.ASCII.GetBytes(_order.Placed.Key)]);
+            bundle = PemBundle.Parse([.. chain, .. Encoding.ASCII.GetBytes(key)]);
         }
         catch (InvalidDataException e)
         {
             return OrderFailure.OfAuthority($"sent a chain that {e.Message}");
         }
-        if (!bundle.Covers(host) || bundle.NotAfter <= Now)
+        if (!bundle.Covers(_host) || bundle.NotAfter <= Now)
         {
             return OrderFailure.OfAuthority(
-                bundle.Covers(host) ? $"sent a certificate that expired at {bundle.NotAfter:u}" : "sent a certificate for another host");
+                bundle.Covers(_host) ? $"sent a certificate that expired at {bundle.NotAfter:u}" : "sent a certificate for another host");
         }
         StoredSiteCertificate issued = bundle.ToStored(SiteCertificateStatus.Types.Source.Acme, session.Settings.AcmeDirectory, Now);
         await WriteAsync(tx =>
         {
-            StoredCertificates.Issued.Put(tx, host, issued);
-            StoredCertificates.Orders.Remove(tx, host);
+            StoredCertificates.Issued.Put(tx, _host, issued);
+            StoredCertificates.Orders.Remove(tx, _host);
         });
         context.Counts.AddIssued();
-        SiteCertificateLog.Issued(context.Logger, host, bundle.Issuer, bundle.Serial, bundle.NotAfter);
+        SiteCertificateLog.Issued(context.Logger, _host, bundle.Issuer, bundle.Serial, bundle.NotAfter);
         return null;
     }
 
-    private byte[] SigningRequest()
+    private byte[] SigningRequest(string pem)
     {
         using var key = ECDsa.Create();
-        key.ImportFromPem(_order.Placed.Key);
-        bool hasSubject = host.Length <= MaxCommonNameLength;
-        var request = new CertificateRequest(hasSubject ? $"CN={host}" : "", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(PrivateAuthority.AlternativeName(host, critical: !hasSubject));
+        key.ImportFromPem(pem);
+        bool hasSubject = _host.Length <= MaxCommonNameLength;
+        var request = new CertificateRequest(hasSubject ? $"CN={_host}" : "", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(PrivateAuthority.AlternativeName(_host, critical: !hasSubject));
         return request.CreateSigningRequest();
     }
 
@@ -182,14 +208,14 @@ internal sealed class OrderAttempt(OrderContext context, AcmeSession session, st
     private async Task SaveAsync(string progress)
     {
         _order.Progress = progress;
-        await WriteAsync(tx => StoredCertificates.Orders.Put(tx, host, _order));
+        await WriteAsync(tx => StoredCertificates.Orders.Put(tx, _host, _order));
         _stored = _order.Clone();
     }
 
     private Task<ulong> WriteAsync(Action<WriteTransaction> change) => context.Store.UpdateAsync(
         tx =>
         {
-            if (!Equals(StoredCertificates.Orders.Find(tx, host), _stored))
+            if (!Equals(StoredCertificates.Orders.Find(tx, _host), _stored))
             {
                 throw new SupersededException();
             }

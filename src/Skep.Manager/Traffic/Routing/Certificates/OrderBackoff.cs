@@ -60,7 +60,7 @@ internal static class OrderBackoff
         : Backoff.After(Math.Max(1, (int)polls - 2), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 
     public static string DigestOf(RoutingSettings settings) => Convert.ToHexStringLower(
-        SHA256.HashData(Encoding.UTF8.GetBytes($"{settings.AcmeDirectory}\n{settings.AcmeEmail}\n{settings.AcmeCa}")));
+        SHA256.HashData(Encoding.UTF8.GetBytes($"{settings.AcmeDirectory}\n{settings.AcmeEmail}\n{settings.AcmeCa}{settings.AcmeDns}")));
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 }

@@ -16,6 +16,9 @@ internal sealed record OrderFailure(string Reason, string Problem)
         + "host's DNS records point to")
     { IsOutage = true };
 
+    public static readonly OrderFailure YoungOrderNotFound =
+        new("unavailable", "the authority does not find the order that it has just accepted: wait for the next attempt") { IsOutage = true };
+
     /// <summary>It counts against no limit of the authority, so the next attempt can follow soon.</summary>
     public bool IsOutage { get; init; }
 
@@ -69,6 +72,17 @@ internal sealed record OrderFailure(string Reason, string Problem)
         };
         return failure with { EndsOrder = true };
     }
+
+    public static OrderFailure OfLego(Exception e, string host) => e switch
+    {
+        FileNotFoundException => new("unavailable", e.Message) { IsOutage = true },
+        _ when e.Message.Contains("error:rateLimited", StringComparison.Ordinal) =>
+            new("rate_limited", $"the authority applies a rate limit ({e.Message}): wait for the next attempt")
+            {
+                RetryAfter = OrderBackoff.DefaultRateLimit,
+            },
+        _ => new("dns", $"the validation by DNS failed ({e.Message}): check the --acme-dns settings, then run `swarmctl route renew {host}`"),
+    };
 
     /// <summary>The authority did something that ends the order.</summary>
     public static OrderFailure OfAuthority(string what) => new("refused", $"the authority {what}: {FixOf(null)}") { EndsOrder = true };

@@ -18,6 +18,9 @@ internal sealed class PemBundle
     // An RSA key of 8,192 bits fits. Importing a larger one takes seconds.
     private const int MaxKeyBytes = 5000;
 
+    // Let's Encrypt advises renewing shorter certificates when half of their lifetime is left, and others at a third.
+    private static readonly TimeSpan ShortLifetime = TimeSpan.FromDays(10);
+
     private PemBundle(List<X509Certificate2> chain, string key)
     {
         X509Certificate2 leaf = chain[0];
@@ -90,8 +93,9 @@ internal sealed class PemBundle
     /// <summary>The record of a certificate that was just issued.</summary>
     public StoredSiteCertificate ToStored(SiteCertificateStatus.Types.Source source, string directory, DateTimeOffset now)
     {
-        // The second term prevents a loop of orders when a certificate arrives with less than a third of its lifetime left.
-        var margin = TimeSpan.FromTicks(Math.Min((NotAfter - NotBefore).Ticks / 3, (NotAfter - now).Ticks / 2));
+        // The second term prevents a loop of orders when a certificate arrives with little of its lifetime left.
+        TimeSpan lifetime = NotAfter - NotBefore;
+        var margin = TimeSpan.FromTicks(Math.Min(lifetime.Ticks / (lifetime < ShortLifetime ? 2 : 3), (NotAfter - now).Ticks / 2));
         return new()
         {
             Source = source,

@@ -18,13 +18,20 @@ internal sealed record Site(string Host)
 
     public StoredSiteCertificate? Issued { get; init; }
 
+    /// <summary>Whether ACME validates the host by DNS, which also works for wildcards and for hosts that the authority cannot reach.</summary>
+    public bool UsesDns { get; init; }
+
     public IEnumerable<SecretCertificate> Covering => Secrets.Where(secret => secret.Bundle?.Covers(Host) == true);
 
     /// <summary>Who issues the host's certificates; <see cref="Source.None"/> if only a secret can provide one.</summary>
-    public Source Issuer => Preferred is not null ? Source.Secret
-        : HostNames.IsPrivate(Host) ? Source.PrivateCa
-        : HostNames.IsWildcard(Host) ? Source.None
-        : Source.Acme;
+    public Source Issuer => this switch
+    {
+        { Preferred: not null } => Source.Secret,
+        { UsesDns: true } => Source.Acme,
+        _ when HostNames.IsPrivate(Host) => Source.PrivateCa,
+        _ when HostNames.IsWildcard(Host) => Source.None,
+        _ => Source.Acme,
+    };
 
     /// <summary>The secret that is served. A lapsed one is the last resort.</summary>
     public SecretCertificate? SecretInUse => Preferred ?? (Issued is null ? Covering.MaxBy(static s => s.Bundle!.NotAfter) : null);

@@ -29,4 +29,7 @@ internal static partial class SiteCertificateLog
         Level = LogLevel.Warning,
         Message = "the certificate in secret {Name} is valid only from {NotBefore:u} to {NotAfter:u}; its hosts need another")]
     public static partial void SecretLapsed(ILogger logger, string name, DateTimeOffset notBefore, DateTimeOffset notAfter);
+
+    [LoggerMessage(EventId = 8556, Level = LogLevel.Information, Message = "the authority did not say when to renew {Host}: {Problem}")]
+    public static partial void RenewalUnknown(ILogger logger, string host, string problem);
 }

@@ -31,7 +31,7 @@ public sealed class SiteCertificatesService(ClusterStore store, OrderCounts coun
             {
                 Source.Secret => $"the certificate of {host} is from secret {site.Preferred!.Name}: set another with --route-certificate",
                 Source.PrivateCa => $"the certificate of {host} is from the cluster's private CA, which renews it automatically",
-                Source.None => $"ACME cannot validate the wildcard host {host} over HTTP: set a secret with --route-certificate",
+                Source.None => $"ACME cannot validate the wildcard host {host} over HTTP: use --acme-dns-domains or --route-certificate",
                 _ => "ACME is off: run `swarmctl cluster update default --acme-directory letsencrypt --acme-email ADDRESS`",
             });
         }

@@ -30,6 +30,7 @@ internal sealed record SiteFacts(
                 Secrets =
                     [.. served.ServiceIds.Select(secrets.GetValueOrDefault).OfType<SecretCertificate>().DistinctBy(static s => s.Name)],
                 Issued = issued.GetValueOrDefault(served.Host),
+                UsesDns = DnsValidation.Covers(settings, served.Host),
             };
             sites.Add(site with
             {
@@ -38,7 +39,8 @@ internal sealed record SiteFacts(
         }
         if (settings.ConsoleHost.Length > 0)
         {
-            sites.Add(new(settings.ConsoleHost) { IsConsole = true, Issued = issued.GetValueOrDefault(settings.ConsoleHost) });
+            string host = settings.ConsoleHost;
+            sites.Add(new(host) { IsConsole = true, Issued = issued.GetValueOrDefault(host), UsesDns = DnsValidation.Covers(settings, host) });
         }
         return new(settings, sites, issued, StoredCertificates.Orders.All(view).ToDictionary(), lapsed);
     }

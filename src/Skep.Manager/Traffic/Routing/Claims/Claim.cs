@@ -1,15 +1,22 @@
+using System.Security.Cryptography;
 using Docker.Swarmkit.V1;
+using Google.Protobuf;
 using Skep.Api;
 using Skep.V1;
 
 namespace Skep.Manager.Routing.Claims;
 
 /// <summary>What a route claims. Only one service can serve it.</summary>
-internal readonly record struct Claim(string Host, string Path, bool IsExact)
+/// <param name="Condition">A digest of what else a request must match; empty if nothing.</param>
+internal readonly record struct Claim(string Host, string Path, bool IsExact, string Condition)
 {
-    public static Claim Of(HttpRoute route) => new(route.Host, route.Path, route.PathMatch == HttpRoute.Types.PathMatch.Exact);
+    public static Claim Of(HttpRoute route) => new(
+        route.Host,
+        route.Path,
+        route.PathMatch == HttpRoute.Types.PathMatch.Exact,
+        route.Condition is null ? "" : Convert.ToHexStringLower(SHA256.HashData(route.Condition.ToByteArray()), 0, 8));
 
-    public static Claim Of(string host, StoredClaim stored) => new(host, stored.Path, stored.Exact);
+    public static Claim Of(string host, StoredClaim stored) => new(host, stored.Path, stored.Exact, stored.Condition);
 
     /// <summary>A host as messages name it.</summary>
     public static string NameOf(string host) => host.Length == 0 ? "*" : host;

@@ -88,7 +88,7 @@ internal sealed class ClaimRules(
         List<StoredClaim> added =
         [
             .. DeclaredRoutes.Of(service, settings).Select(static r => Claim.Of(r.Route)).Where(claim => claim.Host == host)
-                .Select(claim => new StoredClaim { ServiceId = service!.Id, Path = claim.Path, Exact = claim.IsExact })
+                .Select(c => new StoredClaim { ServiceId = service!.Id, Path = c.Path, Exact = c.IsExact, Condition = c.Condition })
                 .Except(claims).Take(MaxClaimsPerHost - claims.Count),
         ];
         return added.Count > 0 && ConflictOf(service!, host, isAuthorized) is null

@@ -14,7 +14,7 @@ namespace Skep.Manager.Routing.Claims;
 internal static class DeclaredRoutes
 {
     private static readonly ConditionalWeakTable<Service, Parsed> Cache = [];
-    private static readonly Parsed None = new([], [], []);
+    private static readonly Parsed None = new(new(), [], []);
 
     public static IReadOnlyList<DeclaredRoute> Of(Service? service, RoutingSettings settings) => Parse(service, settings).Routes;
 
@@ -33,7 +33,8 @@ internal static class DeclaredRoutes
         {
             return None;
         }
-        if (Cache.TryGetValue(service, out Parsed? known) && known.EntryPoints.SequenceEqual(settings.EntryPoints))
+        if (Cache.TryGetValue(service, out Parsed? known) && known.Settings.EntryPoints.Equals(settings.EntryPoints)
+            && known.Settings.ExposesByDefault == settings.ExposesByDefault)
         {
             return known;
         }
@@ -41,11 +42,12 @@ internal static class DeclaredRoutes
         {
             return None;
         }
-        IReadOnlyList<DeclaredRoute> routes = ServiceRoutes.Of(service, settings.EntryPoints, static _ => null).Routes;
-        var parsed = new Parsed([.. settings.EntryPoints], routes, [.. routes.Select(static r => Claim.Of(r.Route))]);
+        var relevant = new RoutingSettings { EntryPoints = { settings.EntryPoints }, ExposesByDefault = settings.ExposesByDefault };
+        IReadOnlyList<DeclaredRoute> routes = ServiceRoutes.Of(service, relevant, static _ => null).Routes;
+        var parsed = new Parsed(relevant, routes, [.. routes.Select(static r => Claim.Of(r.Route))]);
         Cache.AddOrUpdate(service, parsed);
         return parsed;
     }
 
-    private sealed record Parsed(string[] EntryPoints, IReadOnlyList<DeclaredRoute> Routes, HashSet<Claim> Claims);
+    private sealed record Parsed(RoutingSettings Settings, IReadOnlyList<DeclaredRoute> Routes, HashSet<Claim> Claims);
 }

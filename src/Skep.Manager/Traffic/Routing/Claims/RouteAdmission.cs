@@ -40,6 +40,13 @@ internal sealed class RouteAdmission(WriteTransaction tx, LabelScope? visible)
         {
             return errors.All.Count == 0;
         }
+
+        // An earlier release would serve the routes without these middlewares.
+        string guards = SkepLabels.RouteMiddlewares.Name;
+        if (service.Spec.Annotations.Labels.ContainsKey(guards) && FinalizedRelease.WhyNot(tx, Feature.RouterSettings, $"label {guards}") is { } early)
+        {
+            errors.Add($"annotations.labels.{guards}", early, StatusCode.FailedPrecondition);
+        }
         var rules = ClaimRules.Of(tx, service);
         HashSet<Claim> added = [.. AddedRoutes.Of(service.Spec, stored).Select(Claim.Of)];
         added.IntersectWith(DeclaredRoutes.Of(service, rules.Settings).Where(static r => !r.IsFromTraefik).Select(r => Claim.Of(r.Route)));
@@ -96,6 +103,6 @@ internal sealed class RouteAdmission(WriteTransaction tx, LabelScope? visible)
         return holders.Count == 0 && rules.CountOf(claim.Host) >= ClaimRules.MaxClaimsPerHost ? new(Cause.TooManyClaims, claim.Host) : null;
 
         bool Keeps(Service holder) => SpecAfter(holder) is { } spec && (ReferenceEquals(spec, holder.Spec)
-            || ServiceRoutes.Requested(spec, rules.Settings.EntryPoints, static _ => null).Routes.Any(r => Claim.Of(r.Route) == claim));
+            || ServiceRoutes.Requested(spec, rules.Settings, static _ => null).Routes.Any(r => Claim.Of(r.Route) == claim));
     }
 }

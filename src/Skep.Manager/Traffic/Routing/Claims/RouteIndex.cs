@@ -20,6 +20,7 @@ internal sealed class RouteIndex
     private readonly Counts<string> _servicesOfHost = new();
     private readonly Counts<string> _hostsBelow = new();
     private readonly SharedMiddlewares _middlewares = new();
+    private readonly AuthServers _authServers;
     private HashSet<string> _changedServices = new(StringComparer.Ordinal);
     private HashSet<string> _changedHosts = new(StringComparer.Ordinal);
     private Teams _teams;
@@ -29,6 +30,7 @@ internal sealed class RouteIndex
         _records = SharedKinds.Hosts.All(view).ToDictionary(StringComparer.Ordinal);
         _accounts = SharedKinds.Accounts.All(view).ToDictionary(StringComparer.Ordinal);
         _teams = new(_accounts.Values);
+        _authServers = new(view);
         Rules = RulesFor(StoredSettings.Of(view));
         _changedHosts.UnionWith(_records.Keys);
         foreach (Service service in view.List<Service>())
@@ -60,9 +62,19 @@ internal sealed class RouteIndex
     public IEnumerable<Service> ServicesOf(string host) => _servicesOfHost.Of(host).Select(id => _services[id]);
 
     /// <summary>The routes of a service, with the middlewares that it may use of other services.</summary>
-    public ServiceRoutes RoutesOf(string serviceId) => _services.TryGetValue(serviceId, out Service? service)
-        ? ServiceRoutes.Of(service, Settings.EntryPoints, name => _middlewares.Find(name, service, _teams))
-        : NoRoutes;
+    public ServiceRoutes RoutesOf(string serviceId)
+    {
+        if (!_services.TryGetValue(serviceId, out Service? service))
+        {
+            return NoRoutes;
+        }
+        var routes = ServiceRoutes.Of(service, Settings, name => _middlewares.Find(name, service, _teams));
+        foreach (DeclaredRoute declared in routes.Routes)
+        {
+            _authServers.Resolve(declared.Route, service, _teams);
+        }
+        return routes;
+    }
 
     /// <summary>Whether routers get one of a service's routes.</summary>
     public bool HoldsClaim(string serviceId, HttpRoute route) => Rules.Holds(_services[serviceId], Claim.Of(route));
@@ -86,8 +98,15 @@ internal sealed class RouteIndex
     {
         switch (stored)
         {
-            case Service service when !DeclaredRoutes.AreSame(_services.GetValueOrDefault(service.Id), exists ? service : null):
-                SetService(service.Id, exists ? service : null);
+            case Service service:
+                _changedServices.UnionWith(_authServers.Set(service, exists));
+                if (!DeclaredRoutes.AreSame(_services.GetValueOrDefault(service.Id), exists ? service : null))
+                {
+                    SetService(service.Id, exists ? service : null);
+                }
+                break;
+            case Network network:
+                _authServers.Set(network, exists);
                 break;
             case Resource resource when SharedKinds.Hosts.Read(resource) is var (host, record):
                 NoteChange(host); // for the services that lose a claim
@@ -108,8 +127,7 @@ internal sealed class RouteIndex
         }
     }
 
-    private static bool IsRelevant(Service? service) =>
-        ServiceRoutes.MayHave(service?.Spec) || ServiceRoutes.MiddlewaresOf(service?.Spec).Count > 0;
+    private static bool IsRelevant(Service? service) => ServiceRoutes.MayHave(service?.Spec);
 
     private static string[] Take(ref HashSet<string> changed)
     {
@@ -152,7 +170,7 @@ internal sealed class RouteIndex
         }
         Put(_services, id, service);
         _changedServices.Add(id);
-        _changedServices.UnionWith(_middlewares.Replace(old, service));
+        _changedServices.UnionWith(_middlewares.Replace(old, service, Settings));
         foreach (string host in HostsOf(old))
         {
             _servicesOfHost.Remove(host, id);

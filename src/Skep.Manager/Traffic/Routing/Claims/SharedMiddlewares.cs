@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Specs.Routes;
+using Skep.V1;
 
 namespace Skep.Manager.Routing.Claims;
 
@@ -24,14 +25,12 @@ internal sealed class SharedMiddlewares
             {
                 _usersIn.Add(scope, user.Id);
             }
-            SharedMiddleware[] found =
-            [
-                .. _definersIn.Of(scope).Order(StringComparer.Ordinal).Select(id => _definers[id])
-                    .Where(definer => teams.Trusts(user, definer.Service)).Select(definer => definer.Defined[name]),
-            ];
+            string[] trusted = [.. _definersIn.Of(scope).Order(StringComparer.Ordinal).Where(id => teams.Trusts(user, _definers[id].Service))];
+            SharedMiddleware[] found = Array.ConvertAll(trusted, id => _definers[id].Defined[name]);
             if (found is [var first, ..])
             {
-                return found.All(other => other.Problem == first.Problem && other.Steps.SequenceEqual(first.Steps)) ? first
+                return found.All(other => other.Problem == first.Problem && other.Steps.SequenceEqual(first.Steps))
+                    ? first with { Steps = [.. first.Steps.Select(step => DefinedBy(trusted[0], step))] }
                     : new([], "several services define it differently: make the definitions equal, or define it on this service");
             }
         }
@@ -42,7 +41,7 @@ internal sealed class SharedMiddlewares
 
     /// <summary>Replaces one version of a service by the next. Either may be null.</summary>
     /// <returns>The IDs of the services that have searched for one of its middlewares.</returns>
-    public List<string> Replace(Service? old, Service? next)
+    public List<string> Replace(Service? old, Service? next, RoutingSettings settings)
     {
         List<Scope> changed = [];
         if (old is not null && _searchedBy.Remove(old.Id, out HashSet<Scope>? searched))
@@ -54,7 +53,7 @@ internal sealed class SharedMiddlewares
             changed.AddRange(before.Defined.Keys.SelectMany(name => ScopesOf(name, old)));
             changed.ForEach(scope => _definersIn.Remove(scope, old.Id));
         }
-        if (next is not null && ServiceRoutes.MiddlewaresOf(next.Spec) is { Count: > 0 } defined)
+        if (next is not null && ServiceRoutes.MiddlewaresOf(next.Spec, settings) is { Count: > 0 } defined)
         {
             _definers[next.Id] = (next, defined);
             foreach (Scope scope in defined.Keys.SelectMany(name => ScopesOf(name, next)))
@@ -65,6 +64,10 @@ internal sealed class SharedMiddlewares
         }
         return [.. changed.Distinct().SelectMany(_usersIn.Of)];
     }
+
+    // The name in an address means what it means to the service that has written it.
+    private static HttpMiddleware DefinedBy(string serviceId, HttpMiddleware step) =>
+        step.ForwardAuth is { IsAdministrators: false } auth ? new() { ForwardAuth = new(auth) { DefinedBy = serviceId } } : step;
 
     private static Scope[] ScopesOf(string name, Service service) =>
         [new(name.ToUpperInvariant(), DeclaredRoutes.StackOf(service)), new(name.ToUpperInvariant(), null)];

@@ -22,6 +22,10 @@ public sealed partial class HttpRoutesService(ClusterStore store, TimeProvider t
     /// <inheritdoc cref="RouterHub.TrafficOf"/>
     internal Func<string, string, RouteTraffic> TrafficOf { get; init; } = static (_, _) => new();
 
+    /// <inheritdoc cref="RouterHub.CollectAsync"/>
+    internal Func<RequestLogQuery, CancellationToken, Task<RouteLogsResponse>> CollectAsync { get; init; } =
+        static (_, _) => Task.FromResult(new RouteLogsResponse());
+
     /// <summary>The status of each host's certificate.</summary>
     internal Func<IStoreLists, DateTimeOffset, IReadOnlyDictionary<string, SiteCertificateStatus>> Certificates { get; init; } =
         static (_, _) => new Dictionary<string, SiteCertificateStatus>();
@@ -31,12 +35,16 @@ public sealed partial class HttpRoutesService(ClusterStore store, TimeProvider t
     public override Task<ListRoutesResponse> List(ListRoutesRequest request, ServerCallContext context) =>
         Task.FromResult(new RouteExplainer(Facts(), new(request.AnyLabel), TrafficOf).List(request.ServiceId));
 
-    public override Task<ExplainRouteResponse> Explain(ExplainRouteRequest request, ServerCallContext context)
+    public override Task<ExplainRouteResponse> Explain(ExplainRouteRequest request, ServerCallContext context) =>
+        Task.FromResult(new RouteExplainer(Facts(), new(request.AnyLabel), TrafficOf).Explain(HostOf(request.Host)));
+
+    public override Task<RouteLogsResponse> Logs(RouteLogsRequest request, ServerCallContext context)
     {
-        string host = request.Host is "*" ? "" : HostNames.Normalize(request.Host) ?? throw Refusal.Invalid(
-            $"invalid host {UserText.Quote(UserText.Short(request.Host))}: expected a DNS name without a scheme, port or path, such as "
-            + "shop.example.com, or * for the routes without a host");
-        return Task.FromResult(new RouteExplainer(Facts(), new(request.AnyLabel), TrafficOf).Explain(host));
+        string host = HostOf(request.Host);
+        List<string> services = [.. new RouteExplainer(Facts(), new(request.AnyLabel), TrafficOf).ServicesOf(host).Select(static s => s.Id)];
+        return services.Count == 0
+            ? throw Refusal.NotFound($"no route for {Claims.Claim.NameOf(host)}; `swarmctl route ls` lists the routes")
+            : CollectAsync(new() { Host = HostNames.IsWildcard(host) ? "" : host, ServiceIds = { services } }, context.CancellationToken);
     }
 
     public override Task<RoutingSettings> GetSettings(GetRoutingSettingsRequest request, ServerCallContext context) =>
@@ -73,6 +81,10 @@ public sealed partial class HttpRoutesService(ClusterStore store, TimeProvider t
     /// <inheritdoc cref="RouteFindings.UnreachablePorts"/>
     internal Dictionary<string, uint> UnreachablePorts() =>
         Connected().Any(static r => r.Latest.FailingTasks.Count > 0) ? RouteFindings.UnreachablePorts(Facts()).ToDictionary() : [];
+
+    private static string HostOf(string text) => text is "*" ? "" : HostNames.Normalize(text) ?? throw Refusal.Invalid(
+        $"invalid host {UserText.Quote(UserText.Short(text))}: expected a DNS name without a scheme, port or path, such as "
+        + "shop.example.com, or * for the routes without a host");
 
     private RouteFacts Facts()
     {

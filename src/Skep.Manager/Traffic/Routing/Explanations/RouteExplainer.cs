@@ -23,20 +23,18 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
         Routers = (uint)facts.Routers.Count(static r => r.Report is not null),
     };
 
+    /// <summary>The visible services that serve a host, and those that have a route for it without its claim.</summary>
+    public IEnumerable<Service> ServicesOf(string host) =>
+        facts.Index.ServicesOf(host).Union(ServedAs(host) is { } served ? facts.Index.Rules.HoldersOf(served) : []).Where(IsVisible)
+            .OrderBy(static s => s.Spec.Annotations.Name, StringComparer.Ordinal);
+
     /// <param name="host">Normalized; empty for the routes without a host.</param>
     public ExplainRouteResponse Explain(string host)
     {
-        // Routers use the most specific host that is served. Routes for the host itself are shown even without their claim.
-        string? served = ((string?[])[host, AddedRoutes.WildcardAbove(host), ""]).OfType<string>()
-            .FirstOrDefault(name => facts.Index.Rules.HoldersOf(name).Any());
-        Service[] services =
-        [
-            .. facts.Index.ServicesOf(host).Union(served is null ? [] : facts.Index.Rules.HoldersOf(served)).Where(IsVisible)
-                .OrderBy(static s => s.Spec.Annotations.Name, StringComparer.Ordinal),
-        ];
+        string? served = ServedAs(host);
         var response = new ExplainRouteResponse
         {
-            Routes = { RowsOf(services, route => route.Host == host || route.Host == served) },
+            Routes = { RowsOf(ServicesOf(host), route => route.Host == host || route.Host == served) },
             Routers = { facts.Routers.Select(RowOf) },
         };
         response.Tasks.Add(response.Routes.DistinctBy(static row => (row.ServiceId, row.Route.Port))
@@ -82,6 +80,10 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
         int end = one[start..].Reverse().Zip(other[start..].Reverse()).TakeWhile(static pair => pair.First == pair.Second).Count();
         return Math.Max(one.Length, other.Length) - start - end;
     }
+
+    // Routers use the most specific host that is served.
+    private string? ServedAs(string host) => ((string?[])[host, AddedRoutes.WildcardAbove(host), ""]).OfType<string>()
+        .FirstOrDefault(name => facts.Index.Rules.HoldersOf(name).Any());
 
     private bool IsVisible(Service service) => scope.Allows(service.Spec.Annotations);
 

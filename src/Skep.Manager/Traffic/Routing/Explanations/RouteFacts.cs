@@ -17,12 +17,22 @@ internal sealed record RouterFacts(Node Node, bool IsAllowed, RouterReport? Repo
 {
     public string Name => NodeNames.Of(Node);
 
+    /// <summary>Whether the traffic between nodes is encrypted.</summary>
+    public bool MustEncrypt { get; init; }
+
     /// <summary>What is wrong with it, and the fix; null if nothing is.</summary>
-    public string? Problem => !IsAllowed ? $"it is a worker that is not allowed to route: run swarmctl node update {Name} --allow-router"
-        : Report is null ? (TaskFacts.IsUnreachable(Node) ? "its node is down: start it, or remove the node"
-            : "it is not connected to the leader; if it runs, it serves its last known routes: check its log")
-        : Report.Problems.Count > 0 ? string.Join("; ", Report.Problems)
-        : null;
+    public string? Problem => this switch
+    {
+        { IsAllowed: false } => $"it is a worker that is not allowed to route: run swarmctl node update {Name} --allow-router",
+        { Report: null } when TaskFacts.IsUnreachable(Node) => "its node is down: start it, or remove the node",
+        { Report: null } => "it is not connected to the leader; if it runs, it serves its last known routes: check its log",
+        { MustEncrypt: true } when !Node.Supports(Feature.TrafficEncryption) =>
+            "it gets no routes, because traffic is encrypted and its release cannot do that: run swarmctl cluster upgrade",
+        { MustEncrypt: true } when DataPathLabels.EndpointOf(Node) is null =>
+            $"it reaches only its own node's tasks, because traffic is encrypted and it has no data path: see swarmctl node why {Name}",
+        { Report.Problems.Count: > 0 } => string.Join("; ", Report.Problems),
+        _ => null,
+    };
 }
 
 /// <summary>The routes, routers and certificates as one call sees them. Each part is computed when it is first needed.</summary>
@@ -75,10 +85,11 @@ internal sealed class RouteFacts(
 
     private Dictionary<string, Node> Nodes => field ??= view.List<Node>().ToDictionary(static n => n.Id, StringComparer.Ordinal);
 
-    private ILookup<(string TaskId, uint Port), string> Failing => field ??= Routers
-        .SelectMany(static r => r.Report?.FailingTasks ?? [], static (router, task) => (router.Name, Task: task))
+    private ILookup<(string TaskId, uint Port), (string RouterId, string Text)> Failing => field ??= Routers
+        .SelectMany(static r => r.Report?.FailingTasks ?? [], static (router, task) => (Router: router, Task: task))
         .ToLookup(
-            static f => (f.Task.TaskId, f.Task.Port), static f => $"router {f.Name} cannot reach port {f.Task.Port}: {f.Task.Problem}");
+            static f => (f.Task.TaskId, f.Task.Port),
+            static f => (f.Router.Node.Id, $"router {f.Router.Name} cannot reach port {f.Task.Port}: {f.Task.Problem}"));
 
     private Dictionary<string, StoredRouteOutage> Outages => field ??= RouteOutages.Stored.All(view).ToDictionary(o => o.Key, o => o.Value);
 
@@ -140,13 +151,16 @@ internal sealed class RouteFacts(
             var all => $"routers cannot reach {all.Count} tasks, such as {all[0].Name}: {all[0].Problem}",
         };
 
-    /// <summary>Whether routers fail on a port of all serving tasks. Tasks on unresponsive nodes alone are the nodes' problem.</summary>
-    public bool IsFailing(Service service, uint port)
-    {
-        SwarmTask[] serving = Array.FindAll(tasksOf(service.Id), t => RoutedTasks.IsServing(t, Nodes.GetValueOrDefault(t.NodeId)));
-        return Array.TrueForAll(serving, t => Failing.Contains((t.Id, port)))
-            && Array.Exists(serving, t => Nodes.GetValueOrDefault(t.NodeId)?.Status?.State == NodeStatus.Types.State.Ready);
-    }
+    /// <summary>Whether a router fails on a port of all serving tasks. Tasks on unresponsive nodes alone are the nodes' problem.</summary>
+    public bool IsFailing(Service service, uint port) => FailsAtARouter(service, port)
+        && ServingTasksOf(service).Any(t => Nodes.GetValueOrDefault(t.NodeId)?.Status?.State == NodeStatus.Types.State.Ready);
+
+    /// <summary>Whether one router reaches none of the serving tasks. Routers that each reach another task serve the route.</summary>
+    public bool FailsAtARouter(Service service, uint port) => Routers.Any(router =>
+        ServingTasksOf(service).All(task => Failing[(task.Id, port)].Any(failure => failure.RouterId == router.Node.Id)));
+
+    private IEnumerable<SwarmTask> ServingTasksOf(Service service) =>
+        tasksOf(service.Id).Where(task => RoutedTasks.IsServing(task, Nodes.GetValueOrDefault(task.NodeId)));
 
     private List<ExplainRouteResponse.Types.Task> FindTasks(Service service, uint port) =>
     [
@@ -163,7 +177,7 @@ internal sealed class RouteFacts(
                Hostname = node is null ? "" : NodeNames.Of(node),
                Serving = isServing,
                Problem = isServing
-                   ? WhyUnreachable(task, node!) ?? Failing[(task.Id, port)].FirstOrDefault() ?? ""
+                   ? WhyUnreachable(task, node!) ?? Failing[(task.Id, port)].FirstOrDefault().Text ?? ""
                    : WhyNotServing(task),
            },
     ];
@@ -199,12 +213,13 @@ internal sealed class RouteFacts(
     private List<RouterFacts> FindRouters()
     {
         RoutingSettings settings = StoredSettings.Of(view);
+        bool mustEncrypt = Encryption.StoredEncryption.Among(view)?.Phase >= EncryptionPhase.Send;
         var reports = connected.ToDictionary(static r => r.NodeId, static r => r.Latest, StringComparer.Ordinal);
         return
         [
             .. from node in view.List<Node>().Where(RouterLabel.IsRouter).OrderBy(NodeNames.Of, StringComparer.Ordinal)
                let isAllowed = RouterLabel.IsAllowed(node, settings)
-               select new RouterFacts(node, isAllowed, isAllowed ? reports.GetValueOrDefault(node.Id) : null),
+               select new RouterFacts(node, isAllowed, isAllowed ? reports.GetValueOrDefault(node.Id) : null) { MustEncrypt = mustEncrypt },
         ];
     }
 }

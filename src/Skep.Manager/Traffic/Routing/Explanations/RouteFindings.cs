@@ -35,7 +35,7 @@ internal static class RouteFindings
 
     /// <summary>The ports on which all running tasks fail. No tasks are listed while routers report no failure.</summary>
     public static IEnumerable<string> OutagesOf(RouteFacts facts, Service service) => PortsOf(facts.ReportedRoutesOf(service))
-        .Where(port => facts.HasFailingTasks && facts.TasksOf(service, port).TrueForAll(static t => t.Problem.Length > 0))
+        .Where(port => facts.HasFailingTasks && facts.FailsAtARouter(service, port))
         .Select(port => facts.WhyUnreachable(service, port)).OfType<string>().Distinct();
 
     /// <summary>The certificates in use that have a problem, by host.</summary>

@@ -6,6 +6,7 @@ using System.Text;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
 using Skep.Api;
+using Skep.Manager.Routing.Certificates;
 using Skep.Manager.Routing.Claims;
 using Skep.Specs.Routes;
 using Skep.Store;
@@ -39,6 +40,18 @@ internal static class SettingsRules
         if (wanted.RouterNodeIds.Except(present.RouterNodeIds).FirstOrDefault(id => view.Get<Node>(id) is null) is { } unknown)
         {
             throw Refusal.NotFound($"node {UserText.Short(unknown)} not found: name routers by their node IDs");
+        }
+
+        // An earlier release would ignore them.
+        if (wanted is { RedirectsToHttps: true } or { ExposesByDefault: true } or { Middlewares.Count: > 0 } or { AcmeDns: not null }
+            && FinalizedRelease.WhyNot(view, Feature.RouterSettings, "this setting") is { } early)
+        {
+            throw Refusal.Precondition(early);
+        }
+        MiddlewareRules.Check(wanted, present, view);
+        if (wanted.AcmeDns is not null && DnsValidation.WhyNot(wanted, view) is { } fault)
+        {
+            throw Refusal.Invalid(fault);
         }
         RoutingSettings next = wanted.Clone();
         next.Version = present.Version + 1;

@@ -10,6 +10,7 @@ internal static class ReportLimits
     public const int MaxProblems = 20;
     public const int MaxTextChars = 500;
     public const int MaxIdChars = 64;
+    public const int MaxRequests = 100;
 
     /// <summary>The report without its traffic, and within the limits.</summary>
     public static RouterReport StatusOf(RouterReport report) => new()
@@ -27,6 +28,19 @@ internal static class ReportLimits
             }),
         },
     };
+
+    /// <summary>The requests that a router has logged, within the limits.</summary>
+    public static IEnumerable<LoggedRequest> RequestsOf(RequestLogResult result, string router) =>
+        result.Requests.Where(static request => request.Time is { Seconds: > 0 and < uint.MaxValue, Nanos: >= 0 and < 1_000_000_000 })
+            .TakeLast(MaxRequests).Select(request => new LoggedRequest(request)
+            {
+                Client = Text(request.Client, MaxIdChars),
+                Method = Text(request.Method, MaxIdChars),
+                Host = Text(request.Host, MaxTextChars),
+                Target = Text(request.Target, MaxTextChars),
+                Task = Text(request.Task, MaxTextChars),
+                Router = router,
+            });
 
     private static string Address(string text) => IPEndPoint.TryParse(text, out IPEndPoint? address) ? address.ToString() : "";
 

@@ -10,12 +10,17 @@ namespace Skep.Manager.Routing.Routers;
 /// </summary>
 internal sealed class RouterStream(string nodeId, TimeSpan openedAt)
 {
+    // The responses to one update must fit into one message.
+    private const int MaxUnsentQueries = 8;
+
     /// <summary>How long a router may take to acknowledge an update before it counts as lagging.</summary>
     public static readonly TimeSpan AckTimeout = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource<RpcException> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Dictionary<string, TaskDrain> _drains = new(StringComparer.Ordinal);
     private readonly HashSet<string> _unsentDrains = new(StringComparer.Ordinal);
+    private readonly Dictionary<ulong, TaskCompletionSource<RequestLogResult>> _queries = [];
+    private readonly List<RequestLogQuery> _unsentQueries = [];
     private SiteSnapshot? _sent;
     private TimeSpan? _sentAt;
     private ulong _sequence;
@@ -43,14 +48,35 @@ internal sealed class RouterStream(string nodeId, TimeSpan openedAt)
     /// <summary>The messages of the next update; none if nothing has changed, or the previous update is still in flight.</summary>
     public List<RouterUpdate> Take(SiteSnapshot current, TimeSpan now)
     {
-        if (_sentAt is not null || Ended.IsCompleted || (ReferenceEquals(_sent, current) && _unsentDrains.Count == 0 && !_needsProbe))
+        bool hasNews = !ReferenceEquals(_sent, current) || _unsentDrains.Count > 0 || _unsentQueries.Count > 0 || _needsProbe;
+        if (_sentAt is not null || Ended.IsCompleted || !hasNews)
         {
             return [];
         }
         List<RouterUpdate> parts = RouterUpdateParts.Of(_sequence + 1, _sent, current, _unsentDrains);
         (_sent, _sentAt, _sequence, _needsProbe) = (current, now, parts[^1].Sequence, false);
+        parts[^1].LogQueries.Add(_unsentQueries);
         _unsentDrains.Clear();
+        _unsentQueries.Clear();
         return parts;
+    }
+
+    /// <summary>Asks the router for its latest requests. The caller must <see cref="Forget"/> the query.</summary>
+    public Task<RequestLogResult> Ask(RequestLogQuery query)
+    {
+        _queries[query.Id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (_unsentQueries.Count < MaxUnsentQueries)
+        {
+            _unsentQueries.Add(query);
+            Ready.Set();
+        }
+        return _queries[query.Id].Task;
+    }
+
+    public void Forget(RequestLogQuery query)
+    {
+        _queries.Remove(query.Id);
+        _unsentQueries.Remove(query);
     }
 
     /// <returns>False if it acknowledges a message that was not sent.</returns>
@@ -65,6 +91,10 @@ internal sealed class RouterStream(string nodeId, TimeSpan openedAt)
         foreach (string taskId in message.DrainedTaskIds)
         {
             Release(taskId, isDrained: true);
+        }
+        foreach (RequestLogResult result in message.LogResults)
+        {
+            _queries.GetValueOrDefault(result.Id)?.TrySetResult(result);
         }
         return message.AppliedSequence <= _sequence;
     }

@@ -2,9 +2,8 @@ using System.Net;
 using System.Net.Http.Headers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
-using Skep.Router.Requests;
 
-namespace Skep.Router.Forwarding;
+namespace Skep.Router.Requests;
 
 /// <summary>Copies the headers of the task's response.</summary>
 internal static class ResponseHeaders

@@ -1,9 +1,9 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Http.Headers;
 using Microsoft.AspNetCore.Http;
-using Skep.Router.Requests;
 
-namespace Skep.Router.Forwarding;
+namespace Skep.Router.Requests;
 
 /// <summary>The headers that tell a task about the client.</summary>
 internal static class ForwardedHeaders
@@ -27,6 +27,15 @@ internal static class ForwardedHeaders
         ReadOnlySpan<char> first = (values.IndexOf(',') is >= 0 and int comma ? values.AsSpan(0, comma) : values).Trim();
         return first.Equals("https", StringComparison.OrdinalIgnoreCase) || first.Equals("wss", StringComparison.OrdinalIgnoreCase);
     }
+
+    /// <summary>The entries of a trusted proxy's <c>X-Forwarded-For</c>, from the right; null for an invalid one.</summary>
+    public static IEnumerable<IPAddress?> ClientsOf(Exchange exchange) => !exchange.Client.IsTrusted ? [] :
+        exchange.Http.Request.Headers[For].ToString().Split(',', StringSplitOptions.TrimEntries).Reverse()
+            .Select(static entry => IPEndPoint.TryParse(entry, out IPEndPoint? client) ? Networks.Plain(client.Address) : null);
+
+    /// <summary>The nearest address that is not a trusted proxy's. A client cannot choose it.</summary>
+    public static string UserOf(Exchange exchange) => !exchange.Client.IsTrusted ? exchange.Client.Address
+        : ClientsOf(exchange).FirstOrDefault(a => !exchange.Client.TrustedProxies.Contain(a))?.ToString() ?? exchange.Client.Address;
 
     /// <summary>Adds the client's address, and those of the other headers that a trusted proxy has not set.</summary>
     public static void Add(Exchange exchange, HttpRequestHeaders headers)

@@ -1,8 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
-using Skep.Router.Requests;
 
-namespace Skep.Router.Forwarding;
+namespace Skep.Router.Requests;
 
 /// <summary>Writes the headers of the request to the task.</summary>
 internal static class RequestHeaders

@@ -1,0 +1,72 @@
+using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
+using Skep.Router.Requests;
+using Skep.V1;
+using Kind = Skep.V1.RouteCondition.Types.Kind;
+
+namespace Skep.Router.Matching;
+
+/// <summary>Whether a request matches what a rule says besides its host and path.</summary>
+/// <param name="path">One reading of the request's path, in the form of <see cref="RequestTarget.Decode"/>.</param>
+/// <param name="isLenient">Whether to ignore the path's capitalization and a trailing slash.</param>
+internal delegate bool Condition(Exchange exchange, string path, bool isLenient);
+
+internal static class Conditions
+{
+    public static bool Excludes(RouteCondition? spec) => spec is not null && (spec.Kind == Kind.Not || spec.Parts.Any(Excludes));
+
+    /// <exception cref="FormatException">The condition cannot be evaluated.</exception>
+    public static Condition Compile(RouteCondition spec)
+    {
+        Condition[] parts = [.. spec.Parts.Select(Compile)];
+        (string name, string value) = (spec.Name, spec.Value);
+        return spec.Kind switch
+        {
+            Kind.All => (exchange, path, isLenient) => !Any(parts, expected: false, exchange, path, isLenient),
+            Kind.Any => (exchange, path, isLenient) => Any(parts, expected: true, exchange, path, isLenient),
+            Kind.Not => (exchange, path, isLenient) => !Any(parts, expected: true, exchange, path, isLenient),
+            Kind.Host => (exchange, _, _) => IsHost(exchange.Host.Name, value),
+            Kind.HostRegex => OfHost(LinearRegex.Compile(value, RegexOptions.IgnoreCase)),
+            Kind.Path or Kind.PathPrefix => OfPath(RequestTarget.DecodeConfigured(value), isExact: spec.Kind == Kind.Path),
+            Kind.PathRegex => OfPath(LinearRegex.Compile(value), LinearRegex.Compile(value, RegexOptions.IgnoreCase)),
+            Kind.Method => (exchange, _, _) => string.Equals(exchange.Http.Request.Method, value, StringComparison.OrdinalIgnoreCase),
+            Kind.Header => (exchange, _, _) => exchange.Http.Request.Headers[name].Contains(value),
+            Kind.HeaderRegex => OfValues(request => request.Headers[name], LinearRegex.Compile(value)),
+            Kind.Query => (exchange, _, _) => exchange.Http.Request.Query[name].Contains(value),
+            Kind.QueryRegex => OfValues(request => request.Query[name], LinearRegex.Compile(value)),
+            Kind.ClientIp => OfClient(Networks.Parse([value])),
+            _ => throw new FormatException("this router does not know a part of its rule; upgrade swarmd on this node"),
+        };
+    }
+
+    private static bool Any(Condition[] parts, bool expected, Exchange exchange, string path, bool isLenient)
+    {
+        foreach (Condition part in parts)
+        {
+            if (part(exchange, path, isLenient) == expected)
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static bool IsHost(ReadOnlySpan<char> host, string pattern) => pattern.StartsWith('*')
+        ? host.IndexOf('.') is > 0 and int dot && host[dot..].Equals(pattern.AsSpan(1), StringComparison.OrdinalIgnoreCase)
+        : host.Equals(pattern, StringComparison.OrdinalIgnoreCase);
+
+    private static Condition OfHost(Regex pattern) => (exchange, _, _) => pattern.IsMatch(exchange.Host.Name);
+
+    private static Condition OfPath(string wanted, bool isExact) => (_, path, isLenient) =>
+        path.StartsWith(wanted, isLenient ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal)
+        && (!isExact || path.Length == wanted.Length || (isLenient && path.AsSpan(wanted.Length) is "/"));
+
+    private static Condition OfPath(Regex strict, Regex lenient) => (_, path, isLenient) =>
+        strict.IsMatch(path) || (isLenient && (lenient.IsMatch(path) || (path is [_, .., '/'] && lenient.IsMatch(path.AsSpan(..^1)))));
+
+    private static Condition OfValues(Func<HttpRequest, StringValues> values, Regex pattern) =>
+        (exchange, _, _) => values(exchange.Http.Request).Any(value => pattern.IsMatch(value ?? ""));
+
+    private static Condition OfClient(Networks networks) => (exchange, _, _) => networks.Contain(exchange.Client.Ip);
+}

@@ -1,0 +1,48 @@
+using Skep.Router.Balancing;
+
+namespace Skep.Router.Middlewares;
+
+/// <summary>The server that a <see cref="ForwardAuth"/> asks: the tasks of a service, or an address outside the cluster.</summary>
+/// <param name="tasks">Null for an address.</param>
+internal sealed class AuthServer(Uri address, BackendPool? tasks, HttpMessageInvoker? outside, TimeProvider time)
+{
+    public Uri Address => address;
+
+    public BackendPool? Tasks => tasks;
+
+    /// <summary>Sends a request, and once more to another task if that fails. It has no side effects.</summary>
+    /// <exception cref="HttpRequestException">The server cannot be reached.</exception>
+    public async Task<HttpResponseMessage> SendAsync(Func<HttpRequestMessage> create, CancellationToken ct)
+    {
+        if (tasks is null)
+        {
+            return await outside!.SendAsync(create(), ct);
+        }
+        Backend? first = tasks.Choose(avoided: null);
+        try
+        {
+            return await SendAsync(first, create(), ct);
+        }
+        catch (HttpRequestException)
+        {
+            return await SendAsync(tasks.Choose(first), create(), ct);
+        }
+    }
+
+    private async Task<HttpResponseMessage> SendAsync(Backend? backend, HttpRequestMessage request, CancellationToken ct)
+    {
+        var attempt = new Attempt();
+        attempt.Reset(time.GetTimestamp(), timeout: null, mayRepeat: false);
+        HttpMessageInvoker connections = backend?.TryBegin(attempt) ?? throw new HttpRequestException("its service has no serving task");
+        try
+        {
+            HttpResponseMessage response = await connections.SendAsync(request, ct);
+            backend.Responded(attempt, isEndless: false);
+            return response;
+        }
+        finally
+        {
+            backend.End(attempt);
+        }
+    }
+}

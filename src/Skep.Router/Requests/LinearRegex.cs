@@ -1,0 +1,32 @@
+using System.Text.RegularExpressions;
+
+namespace Skep.Router.Requests;
+
+/// <summary>Regular expressions from labels. They match in linear time, because clients choose their input.</summary>
+internal static partial class LinearRegex
+{
+    private const int MaxReplacements = 16;
+
+    /// <exception cref="FormatException">The pattern is invalid, or needs backtracking.</exception>
+    public static Regex Compile(string pattern, RegexOptions options = RegexOptions.None)
+    {
+        try
+        {
+            return new Regex(pattern.Replace("(?P<", "(?<"), options | RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            throw new FormatException($"one of its regular expressions is invalid: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Replaces as Go does: a group that does not exist is empty, and $$ is a dollar sign.</summary>
+    public static string Replace(Regex regex, string text, string replacement) => regex.Replace(
+        text,
+        match => Reference().Replace(
+            replacement, reference => reference.Value == "$$" ? "$" : match.Groups[reference.Groups["name"].Value].Value),
+        MaxReplacements);
+
+    [GeneratedRegex(@"\$(?:\$|\{(?<name>[A-Za-z0-9_]+)\}|(?<name>[A-Za-z0-9_]+))")]
+    private static partial Regex Reference();
+}

@@ -1,0 +1,74 @@
+using Docker.Swarmkit.V1;
+using Skep.Specs.Labels;
+using Skep.Specs.Notations;
+using Skep.V1;
+
+namespace Skep.Specs.Routes;
+
+/// <summary>Applies <c>skep.route-middlewares</c>, <c>skep.route-timeout</c> and the cluster's settings to the routes of a service.</summary>
+internal static class RouteOptions
+{
+    public static void Apply(List<HttpRoute> routes, ServiceSpec? spec, SkepLabels labels, RoutingSettings settings)
+    {
+        IReadOnlyList<RouteOption> middlewares = ListLabel.Parse(labels[SkepLabels.RouteMiddlewares], RouteOption.ParseMiddleware);
+        IReadOnlyList<RouteOption> timeouts = ListLabel.Parse(labels[SkepLabels.RouteTimeout], RouteOption.ParseTimeout);
+        string? fault = FaultOf(middlewares, routes, spec);
+        foreach (HttpRoute route in routes)
+        {
+            RouteOption? timeout = timeouts.Where(entry => entry.AppliesTo(route.Host, route.Path)).MaxBy(static e => e.Site?.Path.Length ?? 0);
+            route.ResponseTimeout = timeout is null ? null : Scalars.ParseDuration(timeout.Value);
+            route.RequiresHttps = settings.RedirectsToHttps && route.Https;
+            if (route.Problem == "")
+            {
+                route.Problem = fault ?? Prepend(route, middlewares.Where(entry => entry.AppliesTo(route.Host, route.Path)), settings) ?? "";
+            }
+            MoveCompression(route);
+        }
+    }
+
+    // A label that does not work as it is written may have been meant to add a login to any route.
+    private static string? FaultOf(IReadOnlyList<RouteOption> middlewares, List<HttpRoute> routes, ServiceSpec? spec)
+    {
+        ServiceLabel label = SkepLabels.RouteMiddlewares;
+        if (middlewares.Count == 0 && spec?.Annotations?.Labels.GetValueOrDefault(label.Name) is { } inactive)
+        {
+            return label.Validate!(inactive) ?? $"label {label.Name} was stored by an earlier release: update the service to apply it";
+        }
+        return middlewares.FirstOrDefault(entry => !routes.Exists(route => entry.AppliesTo(route.Host, route.Path)))?.Site is { } unknown
+            ? $"label {label.Name} names {unknown.Site}, for which the service has no route: add that route, or correct the label"
+            : null;
+    }
+
+    // Returns the problem, or null.
+    private static string? Prepend(HttpRoute route, IEnumerable<RouteOption> entries, RoutingSettings settings)
+    {
+        List<HttpMiddleware> steps = [];
+        foreach (string name in entries.Select(static entry => entry.Value).Distinct())
+        {
+            SharedMiddleware named = NamedMiddlewares.Find(settings, name) ?? new([], NamedMiddlewares.Missing(name));
+            if (named.Problem is not null)
+            {
+                return $"label {SkepLabels.RouteMiddlewares.Name}: {named.Problem}";
+            }
+            steps.AddRange(named.Steps);
+        }
+        steps.AddRange(route.Middlewares);
+        if (steps.Count > TraefikMiddlewares.MaxSteps)
+        {
+            return $"label {SkepLabels.RouteMiddlewares.Name}: expected at most {TraefikMiddlewares.MaxSteps} middlewares for a route";
+        }
+        route.Middlewares.Clear();
+        route.Middlewares.Add(steps);
+        return null;
+    }
+
+    // A router of an earlier release ignores the field, whereas it would refuse the middleware.
+    private static void MoveCompression(HttpRoute route)
+    {
+        foreach (HttpMiddleware step in route.Middlewares.Where(static step => step.Compression is not null).ToList())
+        {
+            route.Compression = step.Compression;
+            route.Middlewares.Remove(step);
+        }
+    }
+}

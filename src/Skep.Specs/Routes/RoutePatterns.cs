@@ -1,0 +1,87 @@
+using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
+
+namespace Skep.Specs.Routes;
+
+/// <summary>Checks the regular expressions of one service. Routers match them without backtracking, so in linear time.</summary>
+internal sealed partial class RoutePatterns
+{
+    public const int MaxLength = 512;
+
+    // Compiling a pattern takes milliseconds.
+    public const int MaxPatterns = 32;
+
+    private const int MaxRemembered = 4096;
+
+    private static readonly ConcurrentDictionary<string, bool> Validity = new(StringComparer.Ordinal);
+
+    private readonly HashSet<string> _seen = new(StringComparer.Ordinal);
+
+    /// <summary>Whether a text has Traefik 2's <c>{NAME}</c> or <c>{NAME:PATTERN}</c>.</summary>
+    public static bool IsTemplate(string text) => Variable().IsMatch(text);
+
+    /// <summary>The regular expression for a template, without anchors.</summary>
+    /// <param name="segment">What a variable without a pattern matches.</param>
+    public static string OfTemplate(string template, string segment)
+    {
+        string pattern = "";
+        int end = 0;
+        foreach (Match variable in Variable().Matches(template))
+        {
+            pattern += $"{Regex.Escape(template[end..variable.Index])}(?:{(variable.Groups[1].Success ? variable.Groups[1].Value : segment)})";
+            end = variable.Index + variable.Length;
+        }
+        return pattern + Regex.Escape(template[end..]);
+    }
+
+    /// <summary>What was expected of a pattern; null if routers can use it.</summary>
+    public string? FaultOf(string pattern)
+    {
+        if (pattern.Length > MaxLength)
+        {
+            return $"expected at most {MaxLength} characters";
+        }
+        _seen.Add(pattern);
+        if (_seen.Count > MaxPatterns)
+        {
+            return $"expected at most {MaxPatterns} regular expressions in one service";
+        }
+        if (Validity.Count > MaxRemembered)
+        {
+            Validity.Clear();
+        }
+        return Validity.GetOrAdd(pattern, IsValid) ? null : "expected a regular expression without POSIX classes, backreferences or lookarounds";
+    }
+
+    /// <summary>The value of a label that is one pattern.</summary>
+    /// <param name="isReplaced">Whether its groups are used. Go and .NET number named groups differently.</param>
+    /// <exception cref="TraefikLabelException">Routers cannot use it.</exception>
+    public string Of(TraefikOption option, bool isReplaced = false)
+    {
+        if (isReplaced && NamedGroup().IsMatch(option.Value))
+        {
+            throw option.Invalid("expected a regular expression without named groups");
+        }
+        return FaultOf(option.Value) is { } fault ? throw option.Invalid(fault) : option.Value;
+    }
+
+    // .NET would read [[:alpha:]] as a set of characters.
+    private static bool IsValid(string pattern)
+    {
+        try
+        {
+            _ = new Regex(pattern.Replace("(?P<", "(?<"), RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+            return !pattern.Contains("[:", StringComparison.Ordinal);
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            return false;
+        }
+    }
+
+    [GeneratedRegex(@"(?<!\\[pP])\{[A-Za-z_][\w-]*(?::((?:[^{}]|\{[^{}]*\})*))?\}")]
+    private static partial Regex Variable();
+
+    [GeneratedRegex(@"\(\?(P?<|')[A-Za-z_]")]
+    private static partial Regex NamedGroup();
+}

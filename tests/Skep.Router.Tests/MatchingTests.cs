@@ -136,7 +136,8 @@ public sealed class MatchingTests
         var options = new RouterOptions { Connect = null!, Time = TimeProvider.System, Meter = observed.Meter };
         var log = new RouterLog(observed.Log, options.Time);
         var metrics = new RouterMetrics(observed.Meter, log);
-        var table = new RoutingTable(new TaskTable(options, new TaskHealthBoard(metrics, log)), options.Time, metrics, log);
+        using var outside = new Middlewares.OutsideServers(options);
+        var table = new RoutingTable(new TaskTable(options, new TaskHealthBoard(metrics, log)), outside, options.Time, metrics, log);
         Dictionary<int, HttpRoute[]> model = [];
         foreach ((int service, HttpRoute[] routes) in changes)
         {
@@ -148,7 +149,7 @@ public sealed class MatchingTests
         {
             Assert.True(RequestTarget.TryParse("/" + string.Join('/', segments), out RequestTarget target));
             Assert.True(RequestHost.TryParse(header, out RequestHost host));
-            HttpRoute? actual = table.Hosts.Find(host.Name).Match(target.Path, isTls)?.Spec;
+            HttpRoute? actual = table.Hosts.Find(new(null!, null!) { Host = host }).Match(target.Path, isTls)?.Spec;
             HttpRoute[] winners = Winners([.. model.Values.SelectMany(static routes => routes)], header, segments, isTls);
             Assert.True(actual is null ? winners.Length == 0 : winners.Contains(actual), $"{header} {target} went to {actual}");
         }

@@ -37,8 +37,10 @@ public sealed class MiddlewareTests
 
         // The check seems to take a minute, so the next one must wait for three.
         router.Clock.AutoAdvanceAmount = TimeSpan.FromMinutes(1);
-        Assert.Equal(401, (await router.GetAsync("/", Site, Basic("alice:wrong"))).Status);
-        router.Clock.AutoAdvanceAmount = TimeSpan.Zero;
+        using (router.Observed.Listen("request.duration", (_, _) => router.Clock.AutoAdvanceAmount = TimeSpan.Zero))
+        {
+            Assert.Equal(401, (await router.GetAsync("/", Site, Basic("alice:wrong"))).Status);
+        }
         List<Task<RawResponse>> guesses =
             [.. Enumerable.Range(0, BasicAuth.MaxPendingChecks + 1).Select(i => router.GetAsync("/", Site, Basic($"alice:{i}")))];
         Assert.Equal(429, (await await Task.WhenAny(guesses)).Status);

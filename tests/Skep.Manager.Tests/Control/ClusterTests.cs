@@ -127,14 +127,8 @@ public sealed class ClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task Another_root_CA_is_refused_with_the_reason()
+    public async Task An_external_CA_is_refused_with_the_reason()
     {
-        await ControlCluster.RefusedAbout(
-            StatusCode.Unimplemented, "the root CA cannot be replaced yet", () => Update(s => s.CaConfig.ForceRotate++));
-        await ControlCluster.RefusedAbout(
-            StatusCode.Unimplemented,
-            "the root CA cannot be replaced yet",
-            () => Update(s => s.CaConfig.SigningCaCert = ByteString.CopyFromUtf8("x")));
         await ControlCluster.RefusedAbout(
             StatusCode.Unimplemented,
             "external CAs are not supported yet",

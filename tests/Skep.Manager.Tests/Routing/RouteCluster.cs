@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Control;
+using Skep.Manager.Endpoints.Table;
 using Skep.Manager.Routing.Claims;
 using Skep.Manager.Tests.Endpoints;
 using Skep.Manager.Tests.Stacks;
@@ -74,6 +75,22 @@ internal static class RouteCluster
         c.Store.Change<Node>("n1", n => (n.Role, n.Description.Engine.Labels[RouterLabel.OfNode]) = (role, ":80"));
         c.Routers.Add(new("n1", new() { HttpAddress = "192.0.2.1:80" }));
     }
+
+    /// <summary>The entry that routers get for a service.</summary>
+    public static RoutesEntry EntryOf(this EndpointTable table, string service) =>
+        table.Topics.Routes.After(0).Single(row => row.Entry?.Routes?.ServiceName == service).Entry!.Routes;
+
+    public static EndpointTable Table(this StackCluster c) => c.Store.Read(static view => new EndpointTable(view, 1, []));
+
+    public static void FinalizeUpgrade(this StackCluster c)
+    {
+        Array.ForEach(["n1", "n2", "n3"], id => c.Store.Change<Node>(id, static n => n.Description.Engine.Labels[SkepMark.EngineLabel] = SkepMark.Version));
+        c.Store.Commit(FinalizedRelease.Write);
+    }
+
+    /// <param name="options">OPTION=VALUE.</param>
+    public static void Define(this StackCluster c, string name, params string[] options) => c.Set(settings => settings.Middlewares.Add(
+        new NamedMiddleware { Name = name, Options = { options.Select(static o => o.Split('=', 2)).ToDictionary(o => o[0], o => o[1]) } }));
 
     public static RoutingSettings Set(this StackCluster c, Action<RoutingSettings> change)
     {

@@ -11,13 +11,16 @@ internal sealed class RouterFixture : IAsyncDisposable
     private readonly ConcurrentDictionary<string, Func<CancellationToken, Task<Stream>>> _connectors = [];
     private readonly List<TestTask> _tasks = [];
 
-    private RouterFixture(RouterLimits limits, bool trustsClients) => Router = new HttpRouter(
+    private RouterFixture(RouterLimits limits, bool trustsClients, string? accessLog) => Router = new HttpRouter(
         new RouterOptions
         {
             Http = new IPEndPoint(IPAddress.Loopback, 0),
             Https = new IPEndPoint(IPAddress.Loopback, 0),
             TrustedProxies = [IPNetwork.Parse(trustsClients ? "127.0.0.0/8" : "192.0.2.0/24")],
             Connect = (task, _, ct) => new(_connectors[task.TaskId](ct)),
+            AcceptsProxyProtocol = trustsClients,
+            HealthPath = "/router-health",
+            AccessLog = accessLog,
             Time = Clock,
             Meter = Observed.Meter,
             Limits = limits with { StopTimeout = TimeSpan.Zero },
@@ -31,9 +34,10 @@ internal sealed class RouterFixture : IAsyncDisposable
     public HttpRouter Router { get; }
 
     /// <summary>Starts a router with one route, for the service "web", which has no task yet.</summary>
-    public static async Task<RouterFixture> StartAsync(RouterLimits? limits = null, bool trustsClients = false)
+    public static async Task<RouterFixture> StartAsync(RouterLimits? limits = null, bool trustsClients = false, string? accessLog = null)
     {
-        var fixture = new RouterFixture(limits ?? new() { HeaderTimeout = TestTimeout, HandshakeTimeout = TestTimeout }, trustsClients);
+        limits ??= new() { HeaderTimeout = TestTimeout, HandshakeTimeout = TestTimeout };
+        var fixture = new RouterFixture(limits, trustsClients, accessLog);
         await fixture.Router.StartAsync(CancellationToken.None);
         fixture.SetRoutes(RouteOf());
         return fixture;
@@ -59,6 +63,14 @@ internal sealed class RouterFixture : IAsyncDisposable
         _tasks.Add(task);
         await task.StartAsync();
         AddTask(id, task.Address);
+        return task;
+    }
+
+    /// <summary>Adds the only task of the service "auth".</summary>
+    public async Task<TestTask> AddAuthServerAsync(RequestDelegate handler)
+    {
+        TestTask task = await AddTaskAsync("auth", handler);
+        Router.Apply([new() { Key = "auth", RouteTask = new() { TaskId = "auth", ServiceId = "auth", Serving = true } }], []);
         return task;
     }
 

@@ -56,22 +56,26 @@ public sealed class A_middleware_in_Traefiks_labels
     }
 
     [Theory]
-    [InlineData("compress=true")]
-    [InlineData("compress.excludedContentTypes=text/event-stream")]
+    [InlineData("compress=false")]
+    [InlineData("ratelimit.average=0")]
     [InlineData("retry.attempts=3")]
-    public void Is_ignored_if_it_only_compresses_or_retries(string label)
+    public void Is_ignored_if_it_is_off_or_only_retries(string label)
     {
         Assert.Equal(Only([Rule, Port]), With(label));
         Assert.Contains("has one type", With(label, "forwardauth.address=http://sso").Problem);
     }
 
     [Theory]
-    [InlineData("forwardauth.address=http://sso", "m.forwardauth.address is not supported")]
+    [InlineData("digestauth.users=ann:hunter2", "m.digestauth.users is not supported")]
+    [InlineData("forwardauth.address=http://ann:hunter2@sso", "without a user name")]
+    [InlineData("forwardauth.tls.ca=/ca.pem", "m.forwardauth.tls.ca is not supported")]
+    [InlineData("ipallowlist.sourcerange=010.0.0.1", "expected an IP address")]
+    [InlineData("ratelimit.average=-1", "expected a number from 0")]
     [InlineData("basicauth.usersfile=/users", "list the users")]
     [InlineData("basicauth.users=", "missing or empty")]
     [InlineData("basicauth.users=ann:hunter2", "entry 1 is not NAME:HASH")]
     [InlineData($"basicauth.users=ann:$2y$15${Digest}", "a cost of 4 to 14")]
-    [InlineData("headers.accesscontrolalloworiginlist=*", "is not supported")]
+    [InlineData("headers.allowedhosts=a.com", "is not supported")]
     [InlineData("headers.customrequestheaders.X=a\r\nY: hunter2", "one line")]
     [InlineData("headers.customrequestheaders.X Y=a", "the name of an HTTP header")]
     [InlineData("headers.customrequestheaders.content-length=0", "sets the header")]

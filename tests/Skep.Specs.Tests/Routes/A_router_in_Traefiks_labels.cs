@@ -16,13 +16,17 @@ public sealed class A_router_in_Traefiks_labels
     [InlineData("Host(`a.com`) || Host(`b.com`) && PathPrefix(`/x`)", "a.com/ b.com/x")]
     [InlineData("PathPrefix(`/x`) && Path(`/x/y`) && host(`a.com`)", "a.com/x/y$")]
     [InlineData("HostRegexp(`{any:.+}`)", "/")]
-    [InlineData("Host(`a.com`) && PathPrefix(`/x`) && Method(`POST`)", "a.com/x!")]
-    [InlineData("Host(`a.com`) && !PathPrefix(`/x`)", "a.com/!")]
-    [InlineData("Host(`a.com`) && PathPrefix(`/{id:[0-9]+}`)", "a.com/!")]
+    [InlineData("Host(`a.com`) && PathPrefix(`/x`) && Method(`POST`)", "a.com/x")]
+    [InlineData("Host(`a.com`) && PathPrefix(`/x`) && Cookie(`a`)", "a.com/x!")]
+    [InlineData("Host(`a.com`) && !PathPrefix(`/x`)", "a.com/")]
+    [InlineData("Host(`a.com`) && !Cookie(`a`)", "a.com/!")]
+    [InlineData("Host(`a.com`) && PathPrefix(`/{id:[0-9]+}`)", "a.com/")]
+    [InlineData("Host(`a.com`) && PathRegexp(`(a)\\1`)", "a.com/!")]
     [InlineData("Host('a.com') && PathPrefix(`/x`", "a.com/!")]
     [InlineData("Host(`a.com`) || Host(``)", "a.com/!")]
     [InlineData("Host(`a.com`) && Host(`b.com`)", "")]
-    [InlineData("HostRegexp(`^a`)", "")]
+    [InlineData("HostRegexp(`^a`)", "/")]
+    [InlineData("HostRegexp(`^(a`)", "")]
     public void With_a_login_serves_its_rule_or_blocks_all_that_the_rule_may_match(string rule, string sites)
     {
         ServiceRoutes read = Read($"r.web.rule={rule}", Port, Login, UsesLogin);
@@ -31,7 +35,7 @@ public sealed class A_router_in_Traefiks_labels
     }
 
     [Theory]
-    [InlineData("r.web.rule=Host(`a.com`) && Method(`GET`)", "the matcher Method is not supported")]
+    [InlineData("r.web.rule=Host(`a.com`) && Cookie(`a`)", "the matcher Cookie is not supported")]
     [InlineData("r.web.rule=", "traefik.http.routers.web.rule is missing")]
     [InlineData("r.web.service=api@internal", "a part of Traefik itself")]
     [InlineData("r.web.entrypoints=admin", "entry points are web, websecure, http, https")]
@@ -54,13 +58,14 @@ public sealed class A_router_in_Traefiks_labels
     [InlineData("r.web.middleware=auth", "routers.web.middleware is not supported")]
     [InlineData("traefik.http.router.web.middlewares=auth", "traefik.http.router.web.middlewares is not valid")]
     [InlineData("r.web.middlewares=sso", "\"sso\" is not defined")]
-    [InlineData("r.web.middlewares=auth@file", "Traefik's own configuration")]
+    [InlineData("r.web.middlewares=auth@consul", "Traefik's own configuration")]
+    [InlineData("r.web.middlewares=auth@file", "swarmctl route middleware set auth")]
     [InlineData("r.web.priority=high", "a whole number")]
     [InlineData("r.web.service=other", "expected a service")]
     [InlineData("s.other.loadbalancer.server.port=81", "several services")]
     [InlineData("s.web.loadbalancer.server.port=http", "a port from 1 to 65535")]
-    [InlineData("s.web.loadbalancer.server.scheme=https", "expected http or h2c")]
-    [InlineData("s.web.loadbalancer.sticky.cookie=true", "sticky.cookie is not supported")]
+    [InlineData("s.web.loadbalancer.server.scheme=ftp", "expected http, https or h2c")]
+    [InlineData("s.web.loadbalancer.sticky.cookie.path=/; Domain=com", "without a semicolon")]
     public void Stays_as_a_blocked_route_with_a_label_that_is_not_understood(string label, string problem) =>
         Assert.Contains(problem, Only(Rule, Port, Login, UsesLogin, label).Problem);
 
@@ -118,7 +123,7 @@ public sealed class A_router_in_Traefiks_labels
         string[] labels = ["r.all.rule=Host(`a.com`)", Port, Login, UsesLogin];
 
         Assert.Equal("a.com/ /admin a.com/admin", Read([.. labels, "r.web.rule=PathPrefix(`/admin`)"]).Sites());
-        Assert.Equal("a.com/ a.com/!", Read([.. labels, "r.web.rule=PathRegexp(`admin`)"]).Sites());
+        Assert.Equal("a.com/ a.com/!", Read([.. labels, "r.web.rule=PathRegexp(`(?=admin)`)"]).Sites());
     }
 
     [Fact]
@@ -142,7 +147,6 @@ public sealed class A_router_in_Traefiks_labels
         Assert.Empty(ServiceWarnings.Of(spec, spec, []));
 
         spec.Annotations.Labels.Remove("traefik.enable");
-        Assert.False(ServiceRoutes.MayHave(spec));
         Assert.Empty(ServiceRoutes.Requested(spec, [], static _ => null).Routes);
         Assert.Contains("traefik.enable=true is missing", Assert.Single(ServiceWarnings.Of(null, spec, [])).Message);
     }

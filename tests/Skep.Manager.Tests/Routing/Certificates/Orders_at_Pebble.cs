@@ -66,6 +66,38 @@ public sealed class Orders_at_Pebble
         Assert.Equal(2, served.Chain.Split("BEGIN CERTIFICATE").Length - 1);
     }
 
+    [Fact]
+    [Needs("lego", "curl")]
+    public async Task Issue_a_wildcard_by_DNS_without_a_router_and_keep_the_credentials_out_of_errors()
+    {
+        const string Wildcard = "*.example.com";
+        using var store = new ClusterStore(TimeProvider.System);
+        using var pebble = new Pebble();
+        await pebble.StartAsync(httpPort: 1);
+        var context = new OrderContext(store, TimeProvider.System, NullLogger.Instance) { HasRouter = static () => false, UntilAppliedAsync = null! };
+        await using var loop = new CertificateKeeperLoop(new(context), context);
+        loop.Start();
+        string variables = $"# for tests\r\nexport EXEC_PATH={pebble.CreateDnsProvider("right-token")}\nEXEC_POLLING_INTERVAL=1\n";
+        await store.SecretAsync("wrong", $"{variables}TOKEN=wrong-token");
+        await store.SecretAsync("right", $"{variables}TOKEN=\"right-token\"");
+        await store.RouteAsync("shop", Wildcard);
+
+        await store.SetAsync(s => (s.AcmeDirectory, s.AcmeEmail, s.AcmeCa, s.AcmeDns) = (pebble.Directory, "a@example.com", TestCa.RootPem, new()
+        {
+            Provider = "exec",
+            SecretId = "wrong",
+            Domains = { "example.com" },
+            Flags = { $"--dns.resolvers={pebble.DnsAddress}", "--dns.disable-cp" },
+        }));
+        Assert.DoesNotContain("wrong-token", (await UntilAsync(store, Wildcard, static s => s.Problem.Contains("by DNS failed"))).Problem);
+
+        await store.SetAsync(static s => s.AcmeDns.SecretId = "right");
+        await UntilAsync(store, Wildcard, static s => s.Serial.Length > 0);
+        SiteCertificate served = Assert.Single(store.Read(SiteCertificateView.ForRouters));
+        using var leaf = X509Certificate2.CreateFromPem(served.Chain, served.Key);
+        Assert.True(leaf.MatchesHostname(Shop));
+    }
+
     private static async Task<SiteCertificateStatus> UntilAsync(ClusterStore store, string host, Func<SiteCertificateStatus, bool> holds)
     {
         SiteCertificateStatus? status = null;

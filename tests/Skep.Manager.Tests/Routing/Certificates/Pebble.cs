@@ -18,6 +18,22 @@ internal sealed class Pebble : IDisposable
 
     public string Directory { get; private set; } = "";
 
+    public string DnsAddress { get; private set; } = "";
+
+    /// <summary>A program for lego's provider "exec", which writes the records to the DNS server if it gets the token.</summary>
+    public string CreateDnsProvider(string token)
+    {
+        Write("provider", $$"""
+            #!/bin/sh
+            [ "$TOKEN" = {{token}} ] || { echo "wrong token $TOKEN"; exit 1; }
+            [ "$1" = present ] && action=set || action=clear
+            curl -sf --noproxy '*' -d "{"host":"$2","value":"$3"}" {{_management}}/$action-txt
+            """);
+        string path = Path.Combine(_directory.FullName, "provider");
+        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        return path;
+    }
+
     /// <param name="httpPort">Takes the place of port 80 in validations.</param>
     public async Task StartAsync(int httpPort)
     {
@@ -33,7 +49,7 @@ internal sealed class Pebble : IDisposable
             "pebble-challtestsrv",
             $"-dns01={dns} -management={management} -http01= -https01= -tlsalpn01= -defaultIPv4= -defaultIPv6=");
         Start("pebble", $"-config=pebble.json -dnsserver={dns} -strict");
-        (Directory, _management) = ($"https://localhost:{api.Port}/dir", $"http://{management}");
+        (Directory, DnsAddress, _management) = ($"https://localhost:{api.Port}/dir", $"{dns}", $"http://{management}");
         await Task.WhenAll(UntilListeningAsync(api), UntilListeningAsync(dns), UntilListeningAsync(management));
     }
 

@@ -41,6 +41,12 @@ internal sealed class ScriptedAuthority(TimeProvider time, Func<string, string, 
     /// <summary>The type of problem with which validations fail.</summary>
     public string? ValidationError { get; set; }
 
+    /// <summary>When it wants certificates renewed. With null, it has no renewal information.</summary>
+    public DateTimeOffset? RenewAt { get; set; }
+
+    /// <summary>The IDs of the certificates that orders have named as their predecessors.</summary>
+    public List<string> Replaced { get; } = [];
+
     public Func<PublicKey, string, string>? Sign { get; set; }
 
     public static HttpResponseMessage Problem(int status, string type, string detail = "detail") =>
@@ -70,7 +76,15 @@ internal sealed class ScriptedAuthority(TimeProvider time, Func<string, string, 
             string origin = url.GetLeftPart(UriPartial.Authority);
             HttpResponseMessage response = url.AbsolutePath switch
             {
-                "/directory" => Json(200, new { newNonce = $"{origin}/nonce", newAccount = $"{origin}/new", newOrder = $"{origin}/place" }),
+                "/directory" => Json(200, new
+                {
+                    newNonce = $"{origin}/nonce",
+                    newAccount = $"{origin}/new",
+                    newOrder = $"{origin}/place",
+                    renewalInfo = RenewAt is null ? null : $"{origin}/renewal",
+                }),
+                var path when path.StartsWith("/renewal/", StringComparison.Ordinal) =>
+                    Json(200, new { suggestedWindow = new { start = RenewAt, end = RenewAt + TimeSpan.FromHours(1) } }),
                 "/nonce" => new(HttpStatusCode.OK),
                 _ => Verify(url, origin, JsonNode.Parse(body)!),
             };
@@ -112,7 +126,10 @@ internal sealed class ScriptedAuthority(TimeProvider time, Func<string, string, 
             case [_, "account", _]:
                 Accounts[account] = (jwk, (string)payload!["contact"]![0]!);
                 return Json(200, new { status = "valid" });
+            case [_, "place"] when Replaced.Contains((string?)payload!["replaces"] ?? ""):
+                return Problem(409, "alreadyReplaced");
             case [_, "place"]:
+                Replaced.AddRange((string?)payload!["replaces"] is { } predecessor ? [predecessor] : []);
                 _orders.Add(new((string)payload!["identifiers"]![0]!["value"]!, $"{origin}/order/{_orders.Count}"));
                 return Json(201, new { status = "pending" }, _orders[^1].Url);
             case [_, "order", var id, .. var part]:

@@ -18,6 +18,7 @@ internal static class TestCa
         var names = new SubjectAlternativeNameBuilder();
         Array.ForEach(hosts, names.AddDnsName);
         request.CertificateExtensions.Add(names.Build());
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier([1, 2, 3]));
         using ECDsa signer = Root.GetECDsaPrivateKey()!;
         using X509Certificate2 leaf = request.Create(
             Root.SubjectName, X509SignatureGenerator.CreateForECDsa(signer), from, from + lifetime, RandomNumberGenerator.GetBytes(8));

@@ -21,7 +21,8 @@ public static class NodeIdentityStore
     public static void SaveRoot(StateDirectory state, RootCa root)
     {
         state.Create();
-        if (File.Exists(state.RootCertificate) && File.ReadAllBytes(state.RootCertificate) is var former && !former.SequenceEqual(root.BundlePem))
+        if (File.Exists(state.RootCertificate) && File.ReadAllBytes(state.RootCertificate) is var former
+            && !former.SequenceEqual(root.BundlePem))
         {
             IEnumerable<string> digests = FormerRoots(state).Append(Convert.ToHexStringLower(SHA256.HashData(former))).Distinct();
             WholeFile.Write(state.FormerRoots, Encoding.ASCII.GetBytes(string.Join('\n', digests)), WholeFile.Public);
@@ -31,7 +32,8 @@ public static class NodeIdentityStore
     }
 
     /// <summary>Whether a digest, as in a join token, is that of a root CA that this node has trusted before a rotation.</summary>
-    public static bool WasRoot(StateDirectory state, ReadOnlySpan<byte> digest) => FormerRoots(state).Contains(Convert.ToHexStringLower(digest));
+    public static bool WasRoot(StateDirectory state, ReadOnlySpan<byte> digest) =>
+        FormerRoots(state).Contains(Convert.ToHexStringLower(digest));
 
     /// <summary>Loads the identity; null if the node has none yet.</summary>
     /// <param name="keys">The key file, with the unlock key if there is one.</param>

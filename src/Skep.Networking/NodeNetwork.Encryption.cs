@@ -35,7 +35,8 @@ public sealed partial class NodeNetwork
         {
             if (_keys is { } keys)
             {
-                labels[Labels.Offer] = Labels.Format(new WireGuardOffer(keys.Advertised, _options.WireGuardPort, path.UplinkMtu, support.IsUserspace));
+                labels[Labels.Offer] =
+                    Labels.Format(new WireGuardOffer(keys.Advertised, _options.WireGuardPort, path.UplinkMtu, support.IsUserspace));
             }
             else
             {
@@ -91,7 +92,7 @@ public sealed partial class NodeNetwork
         await (PlainTextGuard.IsInstalled ? PlainTextGuard.RemoveAsync() : Task.CompletedTask);
     }
 
-    // The guard and the link have outlived the daemon, and the scheduler relies on the label. Only the checks of the peers must be repeated.
+    // The guard and the link have outlived the daemon, and the scheduler relies on the label. Only the peers are checked again.
     private void LoadEncryption()
     {
         AdoptSettings(_encryptionFiles.LoadSettings());

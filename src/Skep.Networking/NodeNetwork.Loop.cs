@@ -120,7 +120,8 @@ public sealed partial class NodeNetwork
                    || view.RouteTasksOfNode.Of(id).Any(static task => task.Serving)
                let peer = view.PeerOf(id)
                where peer is not null
-               select new CheckedPeer(peer.Entry.Hostname, encrypted.GetValueOrDefault(id, peer.Endpoint), peer.TransitAddress(ipv6: false)),
+               select new CheckedPeer(
+                   peer.Entry.Hostname, encrypted.GetValueOrDefault(id, peer.Endpoint), peer.TransitAddress(ipv6: false)),
         ];
     }
 

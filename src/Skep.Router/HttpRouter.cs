@@ -82,7 +82,8 @@ public sealed class HttpRouter : IAsyncDisposable
     public RequestLogResult Find(RequestLogQuery query)
     {
         bool IsForHost(LoggedRequest request) => query.Host.Length == 0
-            || (RequestHost.TryParse(request.Host, out RequestHost host) && host.Name.Equals(query.Host, StringComparison.OrdinalIgnoreCase));
+            || (RequestHost.TryParse(request.Host, out RequestHost host)
+                && host.Name.Equals(query.Host, StringComparison.OrdinalIgnoreCase));
         lock (_gate)
         {
             IEnumerable<LoggedRequest> found = _table.RequestsOf(query.ServiceIds).Where(IsForHost).OrderBy(static request => request.Time);
@@ -103,6 +104,7 @@ public sealed class HttpRouter : IAsyncDisposable
                 Period = Duration.FromTimeSpan(_time.GetElapsedTime(_reportedAt, now)),
                 Traffic = { _table.TakeTraffic() },
                 FailingTasks = { _health.Failing().Take(MaxReportedProblems) },
+                FailingRoutes = { _table.FailingRoutes().Take(MaxReportedProblems) },
                 Problems = { _certificates.Problems().Concat(_table.Problems()).Order(StringComparer.Ordinal).Take(MaxReportedProblems) },
             };
             report.Problems.Add(_accessLog?.Problem is { } problem ? [problem] : []);

@@ -76,8 +76,13 @@ internal sealed class RoutingTable(TaskTable tasks, OutsideServers outside, Time
     public IEnumerable<RouterReport.Types.Traffic> TakeTraffic() =>
         AllRoutes().Select(static route => route.Counters.Take()).OfType<RouterReport.Types.Traffic>();
 
-    public IEnumerable<string> Problems() => AllRoutes().SelectMany(static route => route.Middlewares ?? []).OfType<ForwardAuth>()
-        .Select(static auth => auth.Failure).Concat(AllRoutes().Select(static route => route.OwnProblem)).OfType<string>().Distinct();
+    public IEnumerable<string> Problems() => AllRoutes().Select(static route => route.OwnProblem).OfType<string>();
+
+    public IEnumerable<RouterReport.Types.FailingRoute> FailingRoutes() =>
+        from service in _byKey.Values
+        from route in service.Routes
+        from problem in (route.Middlewares ?? []).OfType<ForwardAuth>().Select(static auth => auth.Failure).OfType<string>().Take(1)
+        select new RouterReport.Types.FailingRoute { ServiceId = service.Entry.ServiceId, Route = route.Spec.Name, Problem = problem };
 
     private IEnumerable<Route> AllRoutes() => _byKey.Values.SelectMany(static service => service.Routes);
 
@@ -99,7 +104,8 @@ internal sealed class RoutingTable(TaskTable tasks, OutsideServers outside, Time
     {
         var parts = new Parts(ServicesOf(entry).ToDictionary(static id => id, tasks.Acquire), []);
         ILookup<string, Route> previousByName = previous.ToLookup(static route => route.Spec.Name);
-        return [.. entry.Routes.Concat(entry.ConditionalRoutes).Select(spec => Build(entry, spec, parts, previousByName[spec.Name].FirstOrDefault()))];
+        return [.. entry.Routes.Concat(entry.ConditionalRoutes)
+            .Select(spec => Build(entry, spec, parts, previousByName[spec.Name].FirstOrDefault()))];
     }
 
     private Route Build(RoutesEntry entry, HttpRoute spec, Parts parts, Route? previous)

@@ -25,7 +25,8 @@ public sealed class A_rule_with_conditions
     [InlineData("ClientIP(`192.0.2.1`)", "/", "X-Forwarded-For: 192.0.2.1", 404)]
     public async Task Gets_only_the_requests_that_match(string condition, string target, string header, int status)
     {
-        await using RouterFixture router = await RouterFixture.WithTaskAsync(Labels.Routes($"routers.r.rule=Host(`{Site}`) && {condition}"));
+        await using RouterFixture router =
+            await RouterFixture.WithTaskAsync(Labels.Routes($"routers.r.rule=Host(`{Site}`) && {condition}"));
 
         Assert.Equal(status, (await router.GetAsync(target, Site, header)).Status);
     }

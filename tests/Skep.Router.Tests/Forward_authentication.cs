@@ -10,7 +10,8 @@ public sealed class Forward_authentication
         await using RouterFixture router = await RouterFixture.WithTaskAsync(Guarded("http://auth/verify", Reach.Service));
         await router.AddAuthServerAsync(VerifyAsync);
 
-        RawResponse seen = await router.GetAsync("/", Site, "Cookie: ok", "Remote-User: root", "Remote_Groups: admin", "Remote-Groups: admin");
+        RawResponse seen =
+            await router.GetAsync("/", Site, "Cookie: ok", "Remote-User: root", "Remote_Groups: admin", "Remote-Groups: admin");
 
         Assert.Equal((200, "a", "ann"), (seen.Status, seen["Task"], seen.Seen("Remote-User")));
         Assert.Equal((null, null), (seen.Seen("Remote-Groups"), seen.Seen("Remote_Groups")));
@@ -28,16 +29,30 @@ public sealed class Forward_authentication
     }
 
     [Fact]
+    public async Task Gives_the_server_the_credentials_and_the_task_the_clients_address_whatever_the_pattern()
+    {
+        HttpRoute[] routes = Guarded("http://auth/verify", Reach.Service);
+        routes[0].Middlewares[0].ForwardAuth.ResponseHeadersRegex = "^(X-|X_|Cookie)";
+        await using RouterFixture router = await RouterFixture.WithTaskAsync(routes);
+        await router.AddAuthServerAsync(VerifyAsync);
+
+        RawResponse seen = await router.GetAsync("/", Site, "Cookie: ok", "X-Forwarded-For: 192.0.2.7", "X_User: root");
+
+        Assert.Equal((200, "127.0.0.1", null, null), (seen.Status, seen.Seen("X-Forwarded-For"), seen.Seen("X_User"), seen.Seen("Cookie")));
+        Assert.Equal(400, (await router.GetAsync("/public/..;/admin", Site, "Cookie: ok")).Status);
+    }
+
+    [Fact]
     public async Task Closes_the_route_and_is_reported_until_its_server_responds()
     {
         await using RouterFixture router = await RouterFixture.WithTaskAsync(Guarded("http://auth/verify", Reach.Service));
 
         Assert.Equal(500, (await router.GetAsync("/", Site, "Cookie: ok")).Status);
-        Assert.Contains("authentication server auth fails", Assert.Single(router.Router.TakeReport().Problems));
+        Assert.Contains("authentication server auth fails", Assert.Single(router.Router.TakeReport().FailingRoutes).Problem);
 
         await router.AddAuthServerAsync(VerifyAsync);
         Assert.Equal(200, (await router.GetAsync("/", Site, "Cookie: ok")).Status);
-        Assert.Empty(router.Router.TakeReport().Problems);
+        Assert.Empty(router.Router.TakeReport().FailingRoutes);
     }
 
     [Theory]
@@ -55,7 +70,8 @@ public sealed class Forward_authentication
 
     private static HttpRoute[] Guarded(string address, Reach reach)
     {
-        HttpRoute[] routes = Labels.WithMiddleware($"forwardauth.address={address}", "forwardauth.authResponseHeaders=Remote-User,Remote-Groups");
+        HttpRoute[] routes =
+            Labels.WithMiddleware($"forwardauth.address={address}", "forwardauth.authResponseHeaders=Remote-User,Remote-Groups");
         routes[0].Middlewares[0].ForwardAuth.MergeFrom(new HttpMiddleware.Types.ForwardAuth { Reach = reach, ServiceId = "auth" });
         return routes;
     }

@@ -15,7 +15,8 @@ public sealed class Logs_of_requests : IDisposable
 
         await router.GetAsync("/a", Site, "User-Agent: x\" 401", "X-Forwarded-For: 192.0.2.7");
         await Poll.UntilAsync(() => File.Exists(path) && File.ReadAllText(path).EndsWith('\n'));
-        Assert.Matches("""^127\.0\.0\.1 - - \[.*\] "GET /a HTTP/1.1" 200 0 "-" "x\\x22 401" "shop.test" "web.a" \d+ms\n$""", File.ReadAllText(path));
+        Assert.Matches(
+            """^127\.0\.0\.1 - - \[.*\] "GET /a HTTP/1.1" 200 0 "-" "x\\x22 401" "shop.test" "web.a" \d+ms\n$""", File.ReadAllText(path));
 
         File.Move(path, path + ".1");
         await router.GetAsync("/b", "unknown.test");

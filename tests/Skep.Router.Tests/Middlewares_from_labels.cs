@@ -26,7 +26,8 @@ public sealed class Middlewares_from_labels
             "ratelimit.average=6", "ratelimit.period=1m", "ratelimit.burst=2", "ratelimit.sourcecriterion.requestheadername=Key"));
         async Task<int> StatusAsync(string key) => (await router.GetAsync("/", Site, $"Key: {key}")).Status;
 
-        Assert.Equal((200, 200, 429, 200), (await StatusAsync("a"), await StatusAsync("a"), await StatusAsync("a"), await StatusAsync("b")));
+        Assert.Equal(
+            (200, 200, 429, 200), (await StatusAsync("a"), await StatusAsync("a"), await StatusAsync("a"), await StatusAsync("b")));
         router.Clock.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal((200, 429), (await StatusAsync("a"), await StatusAsync("a")));
     }

@@ -87,7 +87,9 @@ public sealed record Feature(Version Since)
     /// <summary>Replacing the root CA. It needs a finalized upgrade.</summary>
     public static Feature RootRotation { get; } = new(Release04);
 
-    /// <summary>Middlewares of administrators, DNS-01, and the routers' other settings of that release. It needs a finalized upgrade.</summary>
+    /// <summary>
+    /// Middlewares of administrators, DNS-01, and the routers' other settings of that release. It needs a finalized upgrade.
+    /// </summary>
     public static Feature RouterSettings { get; } = new(Release04);
 
     /// <param name="version">A version of Skep, such as 0.3.1 or 0.4.0-rc.1; null for a Docker Engine.</param>

@@ -31,7 +31,8 @@ internal sealed class EncryptionFiles(string directory, string nodeId, ILogger l
 
     /// <exception cref="IOException">The file cannot be written.</exception>
     public void Save(IEnumerable<KeyValuePair<string, IPEndPoint>> endpoints) => Save(
-        EndpointsFile, Encoding.UTF8.GetBytes(string.Concat(endpoints.Select(static e => $"{e.Key} {e.Value}\n").Order(StringComparer.Ordinal))));
+        EndpointsFile,
+        Encoding.UTF8.GetBytes(string.Concat(endpoints.Select(static e => $"{e.Key} {e.Value}\n").Order(StringComparer.Ordinal))));
 
     private T? Load<T>(string name, Func<byte[], T> parse)
         where T : class

@@ -25,7 +25,8 @@ internal static class GuardRules
 
         // Containers may use the tunnel ports among themselves.
         string plainOutput = isRequired
-            ? $"udp dport {{ {string.Join(", ", plan.TunnelPorts)} }} oifname != \"{Reserved.LinkPrefix}*\" fib saddr type local counter drop"
+            ? $"udp dport {{ {string.Join(", ", plan.TunnelPorts)} }} oifname != \"{Reserved.LinkPrefix}*\" "
+                + "fib saddr type local counter drop"
             : "";
         return $$"""
             {{Delete}}table inet {{Name}} {

@@ -42,7 +42,8 @@ internal sealed class PeerChecks(Func<IPAddress, int, CancellationToken, Task<bo
         {
             lock (_gate)
             {
-                return [.. _checks.Values.Where(c => !c.HasPassed && time.GetElapsedTime(c.Since) >= ReportAfter).Select(static c => c.Peer)];
+                return [.. _checks.Values.Where(c => !c.HasPassed && time.GetElapsedTime(c.Since) >= ReportAfter)
+                    .Select(static c => c.Peer)];
             }
         }
     }
@@ -99,7 +100,8 @@ internal sealed class PeerChecks(Func<IPAddress, int, CancellationToken, Task<bo
         int mtu;
         lock (_gate)
         {
-            chosen = [.. _checks.Values.Where(static check => !check.HasPassed).OrderBy(static check => check.Attempts).Take(PeersPerRound)];
+            chosen = [.. _checks.Values.Where(static check => !check.HasPassed).OrderBy(static check => check.Attempts)
+                .Take(PeersPerRound)];
             mtu = _mtu;
         }
         bool[] responses = await Task.WhenAll(chosen.Select(check => responds(check.Peer.Address, mtu, ct)));

@@ -32,7 +32,8 @@ internal sealed class PeerEndpoints(IReadOnlyDictionary<string, IPEndPoint> save
             static peer => peer.NodeId,
             peer => _trials.GetValueOrDefault(peer.NodeId) ?? new(peer.Candidates[0]) { Working = saved.GetValueOrDefault(peer.NodeId) });
         List<string[]> changes =
-            [.. device.Peers.Keys.Except(plan.Peers.Select(static peer => peer.PublicKey)).Select(static key => (string[])["peer", key, "remove"])];
+            [.. device.Peers.Keys.Except(plan.Peers.Select(static peer => peer.PublicKey))
+                .Select(static key => (string[])["peer", key, "remove"])];
         string keepalive = plan.IsBehindNat ? KeepaliveSeconds : "off";
         foreach (WantedPeer peer in plan.Peers)
         {

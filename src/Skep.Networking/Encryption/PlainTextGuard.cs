@@ -5,7 +5,8 @@ namespace Skep.Networking.Encryption;
 
 /// <summary>
 /// Keeps tunnel packets from leaving in plain text while the WireGuard link is missing. Either part is enough: the firewall rules, or an
-/// unreachable route, which survives <c>nft flush ruleset</c>. Both stay when the daemon stops. All methods throw <see cref="IOException"/>.
+/// unreachable route, which survives <c>nft flush ruleset</c>. Both stay when the daemon stops. All methods throw <see
+/// cref="IOException"/>.
 /// </summary>
 internal sealed class PlainTextGuard
 {

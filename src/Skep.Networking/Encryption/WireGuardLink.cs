@@ -6,7 +6,9 @@ using Skep.Networking.Model;
 
 namespace Skep.Networking.Encryption;
 
-/// <summary>Creates and removes the WireGuard link: the kernel's, or that of wireguard-go. All methods throw <see cref="IOException"/>.</summary>
+/// <summary>
+/// Creates and removes the WireGuard link: the kernel's, or that of wireguard-go. All methods throw <see cref="IOException"/>.
+/// </summary>
 internal static class WireGuardLink
 {
     private const string Name = Reserved.WireGuardLink;
@@ -24,7 +26,8 @@ internal static class WireGuardLink
     {
         try
         {
-            await (Directory.Exists("/sys/module/wireguard") ? Task.CompletedTask : Command.RunAsync("modprobe", ["-n", "-q", "wireguard"]));
+            await (Directory.Exists("/sys/module/wireguard") ? Task.CompletedTask : Command.RunAsync(
+                "modprobe", ["-n", "-q", "wireguard"]));
             return true;
         }
         catch (IOException)

@@ -86,7 +86,8 @@ internal sealed class WireGuardSync(int port, EncryptionFiles files, PeerChecks 
         {
             // wireguard-go would claim to have the port from now on.
             await WireGuardLink.RemoveAsync();
-            throw new IOException($"UDP port {port} is not available ({e.Message}); free it, or start swarmd with another --wireguard-port", e);
+            throw new IOException(
+                $"UDP port {port} is not available ({e.Message}); free it, or start swarmd with another --wireguard-port", e);
         }
     }
 }

@@ -11,10 +11,12 @@ internal sealed record DeviceState(string PublicKey, int Port, IReadOnlyDictiona
 
 /// <param name="LastHandshake">Null if there was none.</param>
 /// <param name="Keepalive">In seconds, or <c>off</c>.</param>
-internal sealed record DevicePeer(IPEndPoint? Endpoint, string AllowedAddresses, DateTimeOffset? LastHandshake, long SentBytes, string Keepalive);
+internal sealed record DevicePeer(
+    IPEndPoint? Endpoint, string AllowedAddresses, DateTimeOffset? LastHandshake, long SentBytes, string Keepalive);
 
 /// <summary>
-/// Reads and configures the link with wg(8), which works with both the kernel and wireguard-go. All methods throw <see cref="IOException"/>.
+/// Reads and configures the link with wg(8), which works with both the kernel and wireguard-go. All methods throw <see
+/// cref="IOException"/>.
 /// </summary>
 internal static class WireGuardTool
 {

@@ -171,8 +171,8 @@ internal sealed class LinkSync
         }
     }
 
-    // Containers keep their MTU when the uplink's is lowered. A bridge silently drops frames that exceed a port's, but a tunnel that accepts
-    // them tells the sender the path's MTU by ICMP.
+    // Containers keep their MTU when the uplink's is lowered. A bridge silently drops frames that exceed a port's, but a tunnel that
+    // accepts them tells the sender the path's MTU by ICMP.
     private static int LargestMtuOn(OverlayNetwork network, Dictionary<string, Link> links)
     {
         Link bridge = links[network.Bridge];

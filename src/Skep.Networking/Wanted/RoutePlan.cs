@@ -65,7 +65,7 @@ internal static class RoutePlan
         if (view.Encryption >= EncryptionPhase.Send)
         {
             throw new IOException(
-                "traffic between nodes is encrypted, and the router's node or the task's node cannot take part; see swarmctl cluster status");
+                "traffic between nodes is encrypted, and the router's or the task's node cannot take part; see swarmctl cluster status");
         }
         return host.Length > 0 ? Direct(host) : throw new IOException(
             view.Path is null

@@ -41,7 +41,8 @@ internal static class DataPathChoice
 
         if (uplink.Mtu < MinUplinkMtu)
         {
-            return DataPathState.Unavailable($"{uplink.Name} has MTU {uplink.Mtu}, and tunnels need {MinUplinkMtu}; raise it, or {Example}");
+            return DataPathState.Unavailable(
+                $"{uplink.Name} has MTU {uplink.Mtu}, and tunnels need {MinUplinkMtu}; raise it, or {Example}");
         }
 
         IEnumerable<IPAddress> others = facts.Links.Where(static link => link.IsUplink).SelectMany(static link => link.Addresses)

@@ -30,7 +30,8 @@ internal static class TaskConnector
 
     /// <summary>A pool of connections that changes nothing in requests and responses.</summary>
     /// <param name="verifiesServer">False for a task: the router reaches it by its ID, and its certificate is usually self-signed.</param>
-    public static SocketsHttpHandler CreatePool(Func<DnsEndPoint, CancellationToken, ValueTask<Stream>> connect, bool verifiesServer) => new()
+    public static SocketsHttpHandler CreatePool(Func<DnsEndPoint, CancellationToken, ValueTask<Stream>> connect, bool verifiesServer) =>
+        new()
     {
         ConnectCallback = async (context, ct) => await connect(context.DnsEndPoint, ct) is var stream
             && context.InitialRequestMessage is { Version.Major: 1, RequestUri.Scheme: "http" } ? new TaskStream(stream) : stream,
@@ -118,5 +119,6 @@ internal static class TaskConnector
     };
 
     // A certificate's URLs must not make the router connect anywhere.
-    private static X509ChainPolicy WithoutDownloads() => new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck };
+    private static X509ChainPolicy WithoutDownloads() =>
+        new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck };
 }

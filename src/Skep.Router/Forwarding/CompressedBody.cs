@@ -88,7 +88,9 @@ internal sealed class CompressedBody : AsyncStream
     {
         IList<StringWithQualityHeaderValue> accepted = request.GetTypedHeaders().AcceptEncoding;
         double QualityOf(string encoding) =>
-            accepted.FirstOrDefault(a => a.Value.Equals(encoding, StringComparison.OrdinalIgnoreCase)) is { } found ? found.Quality ?? 1 : 0;
+            accepted.FirstOrDefault(a => a.Value.Equals(encoding, StringComparison.OrdinalIgnoreCase)) is { } found
+                ? found.Quality ?? 1
+                : 0;
         (double gzip, double brotli) = (QualityOf("gzip"), QualityOf("br"));
         if (brotli > gzip)
         {

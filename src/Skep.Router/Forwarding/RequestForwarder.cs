@@ -36,7 +36,8 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, RouterOptions o
         Backend? failed = null;
         for (long now = exchange.StartedAt; ; now = options.Time.GetTimestamp())
         {
-            Backend? backend = (failed is null ? StickyOf(http.Request, route) : null) ?? Choose(route, failed) ?? await HoldAsync(exchange, route, failed);
+            Backend? backend = (failed is null ? StickyOf(http.Request, route) : null) ?? Choose(route, failed)
+                ?? await HoldAsync(exchange, route, failed);
             if (backend is null)
             {
                 return;

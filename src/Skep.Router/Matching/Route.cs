@@ -12,6 +12,7 @@ internal sealed class Route(string serviceId, HttpRoute spec, IMiddleware[]? mid
 {
     private readonly string _serviceId = serviceId;
     private readonly string _path = RequestTarget.Normalize(RequestTarget.DecodeConfigured(spec.Path.Length == 0 ? "/" : spec.Path));
+    private readonly bool _readsPaths = middlewares?.Any(static middleware => middleware is ForwardAuth or ReplacePath) == true;
 
     public HttpRoute Spec => spec;
 
@@ -34,7 +35,8 @@ internal sealed class Route(string serviceId, HttpRoute spec, IMiddleware[]? mid
     /// <summary>Whether its rule has a negation, which may be all that keeps requests from a path.</summary>
     public bool Excludes { get; } = Conditions.Excludes(spec.Condition);
 
-    public bool CoversAllPaths => _path == "/" && spec.PathMatch != PathMatch.Exact && Condition is null;
+    /// <summary>Whether it treats all paths alike. An authentication server may exempt some, and a new path may confine them.</summary>
+    public bool CoversAllPaths => _path == "/" && spec.PathMatch != PathMatch.Exact && Condition is null && !_readsPaths;
 
     /// <summary>Its own tasks, and those of the servers that its middlewares ask.</summary>
     public IEnumerable<BackendPool> Pools =>

@@ -13,14 +13,19 @@ internal sealed class ForwardAuth(HttpMiddleware.Types.ForwardAuth spec, AuthSer
     // Keeps an address that leads back to a route with this middleware from multiplying one request.
     private const string LoopHeader = "Skep-Forward-Auth";
 
+    // It outlasts two reports. One failure is then over before it would cause an alert.
+    private static readonly TimeSpan FailureLifetime = TimeSpan.FromSeconds(20);
+
     private readonly string[] _identity = [.. spec.ResponseHeaders.Select(HeaderText.ConfiguredName).Where(n => !HeaderText.IsFraming(n))];
     private readonly Regex? _identityPattern =
         spec.ResponseHeadersRegex.Length == 0 ? null : LinearRegex.Compile(spec.ResponseHeadersRegex, RegexOptions.IgnoreCase);
+    private long _failedAt;
+    private string? _failure;
 
     public AuthServer Server => server;
 
-    /// <summary>Why the server did not respond to the last request; null if it did.</summary>
-    public string? Failure { get; private set; }
+    /// <summary>Why the server did not respond to the last request; null if it did, or if that was long ago.</summary>
+    public string? Failure => time.GetElapsedTime(_failedAt) < FailureLifetime ? _failure : null;
 
     public async ValueTask RunAsync(Exchange exchange)
     {
@@ -31,11 +36,9 @@ internal sealed class ForwardAuth(HttpMiddleware.Types.ForwardAuth spec, AuthSer
             return;
         }
 
-        // Only the server may say who the client is.
-        foreach (string name in _identity.Concat(http.Request.Headers.Keys.Where(MatchesPattern)))
-        {
-            exchange.RequestEdits.Add(new HeaderEdit(name, ""));
-        }
+        // Only the server may say who the client is. It gets the client's credentials, and the task does not.
+        ILookup<bool, HeaderEdit> removals = ClientsIdentity(exchange).ToLookup(IsCredential, static name => new HeaderEdit(name, ""));
+        exchange.RequestEdits.AddRange(removals[false]);
         using var timeout = new CancellationTokenSource(RouterLimits.AuthTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, http.RequestAborted);
         try
@@ -44,9 +47,10 @@ internal sealed class ForwardAuth(HttpMiddleware.Types.ForwardAuth spec, AuthSer
 
             // Also of an accepting response, so that its connection can be reused.
             await response.Content.LoadIntoBufferAsync(RouterLimits.AuthBodyBytes, either.Token);
-            Failure = null;
+            _failure = null;
             if (response.IsSuccessStatusCode)
             {
+                exchange.RequestEdits.AddRange(removals[true]);
                 Accept(exchange, response.Headers.NonValidated);
             }
             else
@@ -61,15 +65,25 @@ internal sealed class ForwardAuth(HttpMiddleware.Types.ForwardAuth spec, AuthSer
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or InvalidOperationException)
         {
             string reason = timeout.IsCancellationRequested ? "it did not respond in time" : e.GetBaseException().Message;
-            Failure = $"the authentication server {server.Address.Authority} fails: {HeaderText.Printable(reason)}";
+            _failedAt = time.GetTimestamp();
+            _failure = $"its authentication server {server.Address.Authority} fails: {HeaderText.Printable(reason)}";
             log.AuthFailed(server.Address.Authority, HeaderText.Printable(reason));
             http.Response.Clear();
             exchange.Respond(StatusCodes.Status500InternalServerError, "The authentication server is unavailable.");
         }
     }
 
-    private bool MatchesPattern(string name) =>
-        _identityPattern?.IsMatch(HeaderText.Hyphenated(name)) == true && !HeaderText.IsFraming(name);
+    private bool MatchesPattern(string name) => _identityPattern is { } pattern
+        && (pattern.IsMatch(name) || pattern.IsMatch(HeaderText.Hyphenated(name))) && !HeaderText.IsFraming(name);
+
+    // What the router or an earlier middleware sets is not the client's, and a client must not get it removed by sending a copy.
+    private IEnumerable<string> ClientsIdentity(Exchange exchange) =>
+        _identity.Concat(exchange.Http.Request.Headers.Keys.Where(MatchesPattern))
+        .Where(name => !ForwardedHeaders.IsWritten(name)
+            && !exchange.RequestEdits.Exists(edit => !edit.Appends && edit.Name.Equals(name, StringComparison.OrdinalIgnoreCase)));
+
+    private bool IsCredential(string name) =>
+        spec.RequestHeaders.Append("Authorization").Append("Cookie").Contains(name, StringComparer.OrdinalIgnoreCase);
 
     private HttpRequestMessage RequestOf(Exchange exchange)
     {
@@ -78,7 +92,8 @@ internal sealed class ForwardAuth(HttpMiddleware.Types.ForwardAuth spec, AuthSer
         request.Content = null;
         HttpRequestHeaders headers = request.Headers;
         bool IsWanted(string name) =>
-            spec.RequestHeaders.Count == 0 || spec.RequestHeaders.Contains(name, StringComparer.OrdinalIgnoreCase) || ForwardedHeaders.Includes(name);
+            spec.RequestHeaders.Count == 0 || spec.RequestHeaders.Contains(name, StringComparer.OrdinalIgnoreCase)
+                || ForwardedHeaders.Includes(name);
         foreach (string name in headers.NonValidated.Select(static h => h.Key).Where(n => !IsWanted(n) || n == "Expect").ToList())
         {
             headers.Remove(name);

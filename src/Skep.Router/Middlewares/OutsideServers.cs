@@ -10,7 +10,10 @@ internal sealed class OutsideServers(RouterOptions options) : IDisposable
 {
     // The loopback, a cloud's metadata service, and what is not one machine.
     private static readonly Networks Special = Networks.Parse(
-        ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "100.100.100.200/32", "224.0.0.0/3", "::/127", "fe80::/10", "fd00:ec2::/32", "ff00::/8"]);
+    [
+        "0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "100.100.100.200/32", "224.0.0.0/3",
+        "::/127", "fe80::/10", "fd00:ec2::/32", "ff00::/8",
+    ]);
 
     private readonly Dictionary<(bool IsRestricted, bool VerifiesServer), HttpMessageInvoker> _pools = [];
 
@@ -35,7 +38,8 @@ internal sealed class OutsideServers(RouterOptions options) : IDisposable
         IPAddress[] resolved = IPAddress.TryParse(server.Host, out IPAddress? literal)
             ? [literal]
             : await Dns.GetHostAddressesAsync(server.Host, timeout.Token);
-        IPAddress[] allowed = [.. resolved.Select(Networks.Plain).Where(a => !isRestricted || !(Special.Contain(a) || options.IsInternal(a)))];
+        IPAddress[] allowed =
+            [.. resolved.Select(Networks.Plain).Where(a => !isRestricted || !(Special.Contain(a) || options.IsInternal(a)))];
         if (allowed.Length == 0)
         {
             throw new IOException("its address is local to the router's machine, which only an administrator's middleware may ask");

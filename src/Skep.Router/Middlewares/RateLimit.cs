@@ -49,8 +49,8 @@ internal sealed class RateLimit(HttpMiddleware.Types.RateLimit spec, TimeProvide
     {
         if (spec.ByHost || spec.Header.Length > 0)
         {
-            return string.GetHashCode(
-                spec.ByHost ? exchange.Host.Name : exchange.Http.Request.Headers[spec.Header].ToString(), StringComparison.OrdinalIgnoreCase);
+            ReadOnlySpan<char> key = spec.ByHost ? exchange.Host.Name : exchange.Http.Request.Headers[spec.Header].ToString();
+            return string.GetHashCode(key, StringComparison.OrdinalIgnoreCase);
         }
 
         // One IPv6 client usually has a whole /64.

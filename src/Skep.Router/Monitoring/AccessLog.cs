@@ -11,15 +11,19 @@ namespace Skep.Router.Monitoring;
 /// </summary>
 internal sealed class AccessLog : IAsyncDisposable
 {
-    private const int MaxQueuedLines = 16_384, MaxFieldChars = 2048;
+    private const int MaxQueuedChars = 4_000_000, MaxFieldChars = 2048;
     private const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
     private static readonly TimeSpan BatchPause = TimeSpan.FromMilliseconds(50), StopTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Channel<string> _lines = Channel.CreateBounded<string>(MaxQueuedLines);
+    private static readonly FileStreamOptions Appending =
+        new() { Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.ReadWrite, UnixCreateMode = Mode };
+
+    private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private readonly string _path;
     private readonly RouterLog _log;
     private readonly Task _writing;
+    private int _queuedChars;
     private volatile bool _hasOverflowed;
 
     public AccessLog(string path, RouterLog log)
@@ -40,7 +44,13 @@ internal sealed class AccessLog : IAsyncDisposable
             + $"{http.Request.Protocol}\" {request.Status} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} "
             + $"\"{Escape(headers.Referer.ToString())}\" \"{Escape(headers.UserAgent.ToString())}\" \"{Escape(request.Host)}\" "
             + $"\"{Escape(request.Task ?? "")}\" {(long)request.Duration.TotalMilliseconds}ms\n");
-        _hasOverflowed |= !_lines.Writer.TryWrite(line);
+        if (Volatile.Read(ref _queuedChars) > MaxQueuedChars)
+        {
+            _hasOverflowed = true;
+            return;
+        }
+        Interlocked.Add(ref _queuedChars, line.Length);
+        _lines.Writer.TryWrite(line);
     }
 
     public async ValueTask DisposeAsync()
@@ -78,15 +88,15 @@ internal sealed class AccessLog : IAsyncDisposable
     private string? Append()
     {
         var batch = new StringBuilder();
-        for (int i = 0; i < MaxQueuedLines && _lines.Reader.TryRead(out string? line); i++)
+        while (batch.Length < MaxQueuedChars && _lines.Reader.TryRead(out string? line))
         {
             batch.Append(line);
         }
+        Interlocked.Add(ref _queuedChars, -batch.Length);
         (bool hasOverflowed, _hasOverflowed) = (_hasOverflowed, false);
         try
         {
-            using var file = new FileStream(
-                _path, new FileStreamOptions { Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.ReadWrite, UnixCreateMode = Mode });
+            using var file = new FileStream(_path, Appending);
             file.Write(Encoding.ASCII.GetBytes(batch.ToString()));
             return hasOverflowed ? $"the access log {_path} loses lines, because its disk is too slow" : null;
         }

@@ -28,6 +28,7 @@ internal sealed class RecentRequests
         }
     }
 
+    /// <summary>Without their queries, which may have tokens that a viewer must not get.</summary>
     public List<LoggedRequest> ToList()
     {
         lock (_gate)
@@ -40,7 +41,7 @@ internal sealed class RecentRequests
                     Client = request.Client,
                     Method = request.Method,
                     Host = request.Host,
-                    Target = request.Target,
+                    Target = request.Target.Split('?')[0],
                     Status = (uint)request.Status,
                     Seconds = request.Duration.TotalSeconds,
                     Task = request.Task ?? "",

@@ -14,6 +14,11 @@ internal static class ForwardedHeaders
     private const string Port = "X-Forwarded-Port";
     private const string RealIp = "X-Real-IP";
 
+    private static readonly string[] Written = [For, Proto, Host, Port, RealIp];
+
+    /// <summary>Whether every request to a task has the header, from the router or from a trusted proxy.</summary>
+    public static bool IsWritten(string name) => Written.Contains(name, StringComparer.OrdinalIgnoreCase);
+
     public static bool Includes(string name) => name.StartsWith("X-Forwarded", StringComparison.OrdinalIgnoreCase)
         || name.Equals(RealIp, StringComparison.OrdinalIgnoreCase) || name.Equals("Forwarded", StringComparison.OrdinalIgnoreCase);
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 
 namespace Skep.Router.Requests;
@@ -5,14 +6,23 @@ namespace Skep.Router.Requests;
 /// <summary>Regular expressions from labels. They match in linear time, because clients choose their input.</summary>
 internal static partial class LinearRegex
 {
-    private const int MaxReplacements = 16;
+    private const int MaxReplacements = 16, MaxShared = 1024;
+
+    // Many routes have the same middleware, and compiling takes milliseconds and much memory.
+    private static readonly ConcurrentDictionary<(string Pattern, RegexOptions Options), Regex> Shared = [];
 
     /// <exception cref="FormatException">The pattern is invalid, or needs backtracking.</exception>
     public static Regex Compile(string pattern, RegexOptions options = RegexOptions.None)
     {
+        if (Shared.Count > MaxShared)
+        {
+            Shared.Clear();
+        }
         try
         {
-            return new Regex(pattern.Replace("(?P<", "(?<"), options | RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+            return Shared.GetOrAdd(
+                (pattern.Replace("(?P<", "(?<"), options | RegexOptions.NonBacktracking | RegexOptions.CultureInvariant),
+                static key => new Regex(key.Pattern, key.Options));
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {

@@ -116,10 +116,8 @@ internal sealed class RequestHandler(
         {
             return RedirectScheme.ToHttps;
         }
-        return plain is null
-            && table.Hosts.WithoutHost(exchange).Match(path, isTls: false)?.Middlewares is [RedirectScheme { IsToDefaultHttps: true } first, ..]
-            ? first
-            : null;
+        Route? hostless = plain is null ? table.Hosts.WithoutHost(exchange).Match(path, isTls: false) : null;
+        return hostless?.Middlewares is [RedirectScheme { IsToDefaultHttps: true } first, ..] ? first : null;
     }
 
     private void Record(Relay relay)

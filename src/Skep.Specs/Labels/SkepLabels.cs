@@ -159,7 +159,8 @@ public readonly struct SkepLabels
 
     /// <summary>How long routers wait for the headers of a response.</summary>
     public static readonly ServiceLabel RouteTimeout = Row(new(
-        "skep.route-timeout", Level: 3, Validate: static value => ListLabel.Validate("skep.route-timeout", value, RouteOption.ParseTimeout)));
+        "skep.route-timeout", Level: 3,
+        Validate: static value => ListLabel.Validate("skep.route-timeout", value, RouteOption.ParseTimeout)));
 
     /// <summary>The cron expression of a scheduled job.</summary>
     public static readonly ServiceLabel Schedule = Row(new(

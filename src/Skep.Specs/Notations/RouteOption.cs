@@ -16,14 +16,16 @@ internal sealed record RouteOption(RouteEntry? Site, string Value)
         RouteOption option = Parse(text.EndsWith("@file", StringComparison.Ordinal) ? text[..^"@file".Length] : text);
         return IsMiddlewareName(option.Value)
             ? option
-            : throw new NotationException(UserText.Short(text), "expected [HOST[/PATH]=]NAME, with a name from swarmctl route middleware ls");
+            : throw new NotationException(
+                UserText.Short(text), "expected [HOST[/PATH]=]NAME, with a name from swarmctl route middleware ls");
     }
 
     /// <exception cref="NotationException">The text is invalid.</exception>
     public static RouteOption ParseTimeout(string text)
     {
         RouteOption option = Parse(text);
-        return GoDuration.TryParse(option.Value, out Duration? value) && value.ToTimeSpan() >= MinTimeout && value.ToTimeSpan() <= MaxTimeout
+        return GoDuration.TryParse(option.Value, out Duration? value) && value.ToTimeSpan() >= MinTimeout
+            && value.ToTimeSpan() <= MaxTimeout
             ? option
             : throw new NotationException(UserText.Short(text), "expected [HOST[/PATH]=]DURATION, from 1s to 24h");
     }
@@ -33,7 +35,14 @@ internal sealed record RouteOption(RouteEntry? Site, string Value)
 
     /// <summary>Whether a route lies within the site.</summary>
     public bool AppliesTo(string host, string path) =>
-        Site is null || (Site.Host == host && $"{path}/".StartsWith($"{Site.Path.TrimEnd('/')}/", StringComparison.Ordinal));
+        Site is null || (HasHost(host) && $"{path}/".StartsWith($"{Site.Path.TrimEnd('/')}/", StringComparison.Ordinal));
+
+    /// <summary>Whether a route lies outside the site, but may match its requests.</summary>
+    public bool LiesWithin(string host, string path) =>
+        !AppliesTo(host, path) && HasHost(host) && Site!.Path.StartsWith(path, StringComparison.Ordinal);
+
+    // A rule for a wildcard is repeated for the hosts below it that its service names.
+    private bool HasHost(string host) => Site!.Host == host || (host.IndexOf('.') is > 0 and int dot && Site.Host == $"*{host[dot..]}");
 
     private static RouteOption Parse(string text) => text.LastIndexOf('=') is >= 0 and int equals
         ? new(RouteEntry.ParseSite(text[..equals]), text[(equals + 1)..].Trim())

@@ -17,7 +17,8 @@ public static class NamedMiddlewares
     public static bool IsName(string name) => RouteOption.IsMiddlewareName(name);
 
     /// <summary>A middleware by its name, in any letter case; null if there is none. The settings must not change afterwards.</summary>
-    public static SharedMiddleware? Find(RoutingSettings settings, string name) => Cache.GetValue(settings, Translate).GetValueOrDefault(name);
+    public static SharedMiddleware? Find(RoutingSettings settings, string name) =>
+        Cache.GetValue(settings, Translate).GetValueOrDefault(name);
 
     /// <summary>Whether the labels of a spec use a middleware.</summary>
     public static bool IsUsedBy(ServiceSpec spec, string name)
@@ -27,7 +28,8 @@ public static class NamedMiddlewares
             .SelectMany(static label => label.Value.Split(',', StringSplitOptions.TrimEntries));
         IEnumerable<string> own = ListLabel.Parse(SkepLabels.Requested(spec)[SkepLabels.RouteMiddlewares], RouteOption.ParseMiddleware)
             .Select(static entry => entry.Value);
-        return ofTraefik.Contains($"{name}@{Provider}", StringComparer.OrdinalIgnoreCase) || own.Contains(name, StringComparer.OrdinalIgnoreCase);
+        return ofTraefik.Contains($"{name}@{Provider}", StringComparer.OrdinalIgnoreCase)
+            || own.Contains(name, StringComparer.OrdinalIgnoreCase);
     }
 
     internal static string Missing(string name) => $"the middleware {TraefikOption.Quote($"{name}@{Provider}")} is not defined; an "
@@ -37,9 +39,11 @@ public static class NamedMiddlewares
     {
         var labels = TraefikLabels.Of(settings.Middlewares);
         TraefikMiddlewares? middlewares = null;
-        middlewares = new(labels, static _ => null, name => labels.Middlewares.TryGetValue(name, out TraefikSection? s) ? middlewares!.Of(s) : null);
+        SharedMiddleware? InChain(string name) => labels.Middlewares.TryGetValue(name, out TraefikSection? s) ? middlewares!.Of(s) : null;
+        middlewares = new(labels, static _ => null, InChain);
         var all = labels.Middlewares.Values.ToDictionary(static section => section.Name, middlewares.Of, StringComparer.OrdinalIgnoreCase);
-        foreach (HttpMiddleware step in all.Values.SelectMany(static named => named.Steps).Where(static step => step.ForwardAuth is not null))
+        foreach (HttpMiddleware step in all.Values.SelectMany(static named => named.Steps)
+            .Where(static step => step.ForwardAuth is not null))
         {
             step.ForwardAuth.IsAdministrators = true;
         }

@@ -5,25 +5,50 @@ using Skep.V1;
 
 namespace Skep.Specs.Routes;
 
-/// <summary>Applies <c>skep.route-middlewares</c>, <c>skep.route-timeout</c> and the cluster's settings to the routes of a service.</summary>
+/// <summary>
+/// Applies <c>skep.route-middlewares</c>, <c>skep.route-timeout</c> and the cluster's settings to the routes of a service.
+/// </summary>
 internal static class RouteOptions
 {
+    private const int MaxBytes = 2 * TraefikRoutes.MaxBytes;
+
     public static void Apply(List<HttpRoute> routes, ServiceSpec? spec, SkepLabels labels, RoutingSettings settings)
     {
         IReadOnlyList<RouteOption> middlewares = ListLabel.Parse(labels[SkepLabels.RouteMiddlewares], RouteOption.ParseMiddleware);
         IReadOnlyList<RouteOption> timeouts = ListLabel.Parse(labels[SkepLabels.RouteTimeout], RouteOption.ParseTimeout);
         string? fault = FaultOf(middlewares, routes, spec);
+        int bytes = 0;
         foreach (HttpRoute route in routes)
         {
-            RouteOption? timeout = timeouts.Where(entry => entry.AppliesTo(route.Host, route.Path)).MaxBy(static e => e.Site?.Path.Length ?? 0);
+            RouteOption? timeout =
+                timeouts.Where(entry => entry.AppliesTo(route.Host, route.Path)).MaxBy(static e => e.Site?.Path.Length ?? 0);
             route.ResponseTimeout = timeout is null ? null : Scalars.ParseDuration(timeout.Value);
             route.RequiresHttps = settings.RedirectsToHttps && route.Https;
             if (route.Problem == "")
             {
-                route.Problem = fault ?? Prepend(route, middlewares.Where(entry => entry.AppliesTo(route.Host, route.Path)), settings) ?? "";
+                IEnumerable<RouteOption> own = middlewares.Where(entry => entry.AppliesTo(route.Host, route.Path));
+                route.Problem = fault ?? WhyBypasses(route, routes, middlewares) ?? Prepend(route, own, settings) ?? "";
             }
             MoveCompression(route);
+            bytes += route.CalculateSize();
+            if (bytes > MaxBytes)
+            {
+                routes.ForEach(static each => each.Middlewares.Clear());
+                routes.ForEach(static each => each.Problem = $"with their middlewares, the routes exceed {MaxBytes / 1024} KiB: use fewer");
+                return;
+            }
         }
+    }
+
+    // A wider route with a higher priority would get the requests that an entry is meant to guard.
+    private static string? WhyBypasses(HttpRoute route, List<HttpRoute> routes, IReadOnlyList<RouteOption> middlewares)
+    {
+        bool Outranks(RouteOption entry) => !routes.Exists(guarded =>
+            guarded.Host == route.Host && guarded.Priority >= route.Priority && entry.AppliesTo(guarded.Host, guarded.Path));
+        return route.PathMatch != HttpRoute.Types.PathMatch.Exact
+            && middlewares.FirstOrDefault(entry => entry.LiesWithin(route.Host, route.Path) && Outranks(entry))?.Site is { } site
+            ? $"it would get requests for {site.Site} without {SkepLabels.RouteMiddlewares.Name}: give that path a higher priority"
+            : null;
     }
 
     // A label that does not work as it is written may have been meant to add a login to any route.
@@ -43,7 +68,7 @@ internal static class RouteOptions
     private static string? Prepend(HttpRoute route, IEnumerable<RouteOption> entries, RoutingSettings settings)
     {
         List<HttpMiddleware> steps = [];
-        foreach (string name in entries.Select(static entry => entry.Value).Distinct())
+        foreach (string name in entries.Select(static entry => entry.Value).Distinct(StringComparer.OrdinalIgnoreCase))
         {
             SharedMiddleware named = NamedMiddlewares.Find(settings, name) ?? new([], NamedMiddlewares.Missing(name));
             if (named.Problem is not null)

@@ -28,7 +28,8 @@ internal sealed partial class RoutePatterns
         int end = 0;
         foreach (Match variable in Variable().Matches(template))
         {
-            pattern += $"{Regex.Escape(template[end..variable.Index])}(?:{(variable.Groups[1].Success ? variable.Groups[1].Value : segment)})";
+            string inner = variable.Groups[1].Success ? variable.Groups[1].Value : segment;
+            pattern += $"{Regex.Escape(template[end..variable.Index])}(?:{inner})";
             end = variable.Index + variable.Length;
         }
         return pattern + Regex.Escape(template[end..]);
@@ -50,7 +51,9 @@ internal sealed partial class RoutePatterns
         {
             Validity.Clear();
         }
-        return Validity.GetOrAdd(pattern, IsValid) ? null : "expected a regular expression without POSIX classes, backreferences or lookarounds";
+        return Validity.GetOrAdd(pattern, IsValid)
+            ? null
+            : "expected a regular expression without POSIX classes, backreferences or lookarounds";
     }
 
     /// <summary>The value of a label that is one pattern.</summary>

@@ -3,9 +3,13 @@ using Kind = Skep.V1.RouteCondition.Types.Kind;
 
 namespace Skep.Specs.Routes;
 
-/// <summary>The matchers of Traefik 2 and 3 in one rule. One that is not understood counts as true, so that the result covers the rule.</summary>
+/// <summary>
+/// The matchers of Traefik 2 and 3 in one rule. One that is not understood counts as true, so that the result covers the rule.
+/// </summary>
 internal sealed class RuleMatchers(RoutePatterns patterns)
 {
+    private int _patternCount;
+
     /// <summary>The first that was not understood.</summary>
     public string? Problem { get; private set; }
 
@@ -28,7 +32,8 @@ internal sealed class RuleMatchers(RoutePatterns patterns)
             ("queryregexp", [var name, var pattern]) => Pattern(Kind.QueryRegex, pattern, name),
             ("header" or "headers" or "headerregexp" or "headersregexp" or "query" or "queryregexp", _) =>
                 Unknown($"the matcher {matcher} expects a name and a value"),
-            _ => Unknown($"the matcher {TraefikOption.Printable(matcher)} is not supported; use Host, Path, Method, Header, Query or ClientIP"),
+            _ => Unknown(
+                $"the matcher {TraefikOption.Printable(matcher)} is not supported; use Host, Path, Method, Header, Query or ClientIP"),
         };
     }
 
@@ -61,9 +66,14 @@ internal sealed class RuleMatchers(RoutePatterns patterns)
         ? RuleTerm.Of(Kind.ClientIp, network)
         : Unknown($"the client's address is {TraefikOption.Quote(text)}: {TraefikOption.ExpectedNetwork}");
 
-    private RuleTerm Pattern(Kind kind, string pattern, string name = "") => patterns.FaultOf(pattern) is { } fault
-        ? Unknown($"the pattern is {TraefikOption.Quote(pattern)}: {fault}")
-        : RuleTerm.Of(kind, pattern, name);
+    private RuleTerm Pattern(Kind kind, string pattern, string name = "")
+    {
+        _patternCount++;
+        string? fault = _patternCount > RoutePatterns.MaxPatterns
+            ? $"expected at most {RoutePatterns.MaxPatterns} regular expressions in one rule"
+            : patterns.FaultOf(pattern);
+        return fault is null ? RuleTerm.Of(kind, pattern, name) : Unknown($"the pattern is {TraefikOption.Quote(pattern)}: {fault}");
+    }
 
     private RuleTerm Unknown(string problem)
     {

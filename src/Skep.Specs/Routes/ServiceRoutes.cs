@@ -45,7 +45,8 @@ public sealed record ServiceRoutes(IReadOnlyList<DeclaredRoute> Routes, IReadOnl
         return labels.Middlewares.Values.ToDictionary(static section => section.Name, middlewares.Of, StringComparer.OrdinalIgnoreCase);
     }
 
-    private static ServiceRoutes Read(ServiceSpec? spec, SkepLabels labels, RoutingSettings settings, Func<string, SharedMiddleware?> shared)
+    private static ServiceRoutes Read(
+        ServiceSpec? spec, SkepLabels labels, RoutingSettings settings, Func<string, SharedMiddleware?> shared)
     {
         List<string> problems = [];
         List<DeclaredRoute> routes = [.. labels.Routes.Select(static entry => new DeclaredRoute(RouteOf(entry), IsFromTraefik: false))];
@@ -58,6 +59,11 @@ public sealed record ServiceRoutes(IReadOnlyList<DeclaredRoute> Routes, IReadOnl
         var middlewares = new TraefikMiddlewares(traefik, shared, name => NamedMiddlewares.Find(settings, name));
         routes.AddRange(TraefikRoutes.Of(traefik, settings.EntryPoints, middlewares, problems)
             .Select(static route => new DeclaredRoute(route, IsFromTraefik: true)));
+        if (problems.Contains(TraefikRoutes.TooLarge))
+        {
+            // One of the missing routes may have been the login for a path of these.
+            routes.ForEach(static declared => declared.Route.Problem = TraefikRoutes.TooLarge);
+        }
         RouteOptions.Apply(routes.ConvertAll(static declared => declared.Route), spec, labels, settings);
 
         var names = new HashSet<string>();

@@ -1,3 +1,4 @@
+using System.Text;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using static Skep.V1.HttpMiddleware.Types;
@@ -36,11 +37,13 @@ internal static class TraefikGuards
             "preservelocationheader", "tls.insecureskipverify", "trustforwardheader", "headerfield", "maxresponsebodysize", "maxbodysize");
         TraefikOption address = section.Required("forwardauth.address");
         if (address.Value.Length > MaxAddressLength || !Uri.TryCreate(address.Value, UriKind.Absolute, out Uri? url)
-            || url is not { Scheme: "http" or "https", UserInfo: "", Host: not "", Port: > 0 })
+            || url is not { Scheme: "http" or "https", UserInfo: "", Host: not "", Port: > 0 } || !Ascii.IsValid(url.Host))
         {
-            throw address.Error("expected an http or https URL without a user name, such as http://auth:9091/verify");
+            throw address.Error(
+                "expected an http or https URL without a user name, with its host in ASCII, such as http://auth:9091/verify");
         }
-        IEnumerable<string> Names(string path) => section[path] is { } list ? list.AsList().Select(n => TraefikHeaders.NameOf(list, n)) : [];
+        IEnumerable<string> Names(string path) =>
+            section[path] is { } list ? list.AsList().Select(n => TraefikHeaders.NameOf(list, n)) : [];
         return new ForwardAuth
         {
             Address = url.AbsoluteUri,

@@ -9,7 +9,8 @@ namespace Skep.Specs.Routes;
 /// <param name="labels">The service's labels.</param>
 /// <param name="shared">Finds a middleware of another service.</param>
 /// <param name="named">Finds an administrator's.</param>
-internal sealed class TraefikMiddlewares(TraefikLabels labels, Func<string, SharedMiddleware?> shared, Func<string, SharedMiddleware?> named)
+internal sealed class TraefikMiddlewares(
+    TraefikLabels labels, Func<string, SharedMiddleware?> shared, Func<string, SharedMiddleware?> named)
 {
     public const int MaxSteps = 32;
 
@@ -157,7 +158,8 @@ internal sealed class TraefikMiddlewares(TraefikLabels labels, Func<string, Shar
             "addprefix" => [new() { ReplacePath = FixedReplacementOf(section, type, "prefix", "^") }],
             "replacepath" => [new() { ReplacePath = FixedReplacementOf(section, type, "path", "^.*") }],
             "replacepathregex" => [new() { ReplacePath = ReplacePathOf(section) }],
-            "compress" when TraefikOption.BooleanOf(section[type]?.Value ?? "") != false => [new() { Compression = CompressionOf(section) }],
+            "compress" when TraefikOption.BooleanOf(section[type]?.Value ?? "") != false =>
+                [new() { Compression = CompressionOf(section) }],
             "compress" or "retry" => [],
             _ => throw first.Unsupported("see the list in the reference of routes, and remove this one if the service is safe without it"),
         };

@@ -64,7 +64,9 @@ internal sealed record TraefikOption(string Key, string Spelling, string Value)
         : throw Invalid("expected a whole number");
 
     public uint AsInteger(uint min, uint max) =>
-        AsInteger() is var number && number >= min && number <= max ? (uint)number : throw Invalid($"expected a number from {min} to {max}");
+        AsInteger() is var number && number >= min && number <= max
+            ? (uint)number
+            : throw Invalid($"expected a number from {min} to {max}");
 
     public string[] AsNetworks() => AsList() is { Length: <= MaxNetworks } list
         ? Array.ConvertAll(list, text => NetworkOf(text) ?? throw Error($"it has {Quote(text)}: {ExpectedNetwork}"))

@@ -8,6 +8,9 @@ internal static class TraefikRoutes
     public const int MaxRoutes = 256;
     public const int MaxBytes = 512 * 1024;
 
+    public static readonly string TooLarge =
+        $"Traefik's labels give more than {MaxRoutes} routes or {MaxBytes / 1024} KiB, so none is served: use fewer hosts or middlewares";
+
     public static List<HttpRoute> Of(
         TraefikLabels labels, IReadOnlyCollection<string> entryPoints, TraefikMiddlewares middlewares, List<string> problems)
     {
@@ -29,8 +32,7 @@ internal static class TraefikRoutes
                 if (routes.Count > MaxRoutes || bytes > MaxBytes)
                 {
                     // Serving a part could leave out the router with the login.
-                    problems.Add($"Traefik's labels give more than {MaxRoutes} routes or {MaxBytes / 1024} KiB, so none is served: "
-                        + "use fewer hosts, paths or middlewares");
+                    problems.Add(TooLarge);
                     return [];
                 }
             }

@@ -25,7 +25,8 @@ public static class RouteWarnings
         var traefik = TraefikLabels.Of(spec);
         string[] entryPoints = [.. traefik.Routers.Values.SelectMany(static r => r["entrypoints"]?.AsList().Take(1) ?? []).Distinct()];
         List<string> problems = [];
-        List<HttpRoute> routes = TraefikRoutes.Of(traefik, entryPoints, new(traefik, static _ => Elsewhere, static _ => Elsewhere), problems);
+        List<HttpRoute> routes =
+            TraefikRoutes.Of(traefik, entryPoints, new(traefik, static _ => Elsewhere, static _ => Elsewhere), problems);
         problems.AddRange(routes.Select(static route => route.Problem).Where(static problem => problem != ""));
         if (TraefikLabels.LacksEnable(spec) && TraefikLabels.Of(spec, isEnabledByDefault: true).Routers.Count > 0)
         {

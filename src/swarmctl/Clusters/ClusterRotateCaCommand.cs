@@ -78,7 +78,8 @@ internal static class ClusterRotateCaCommand
         IList<Node> nodes = (await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes;
         if (present.RootRotation is null)
         {
-            return Waiting("to trust only the new root", [.. nodes.Where(n => !LostTasks.IsDown(n) && n.Description?.TlsInfo?.TrustRoot != root)]);
+            return Waiting(
+                "to trust only the new root", [.. nodes.Where(n => !LostTasks.IsDown(n) && n.Description?.TlsInfo?.TrustRoot != root)]);
         }
         using var certificate = X509Certificate2.CreateFromPem(root.ToStringUtf8());
         var issuer = ByteString.CopyFrom(certificate.PublicKey.ExportSubjectPublicKeyInfo());

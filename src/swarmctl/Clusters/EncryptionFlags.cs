@@ -45,7 +45,7 @@ internal static class EncryptionFlags
         }
 
         await ClusterProgress.FollowAsync(
-            s, ReadAsync, "The managers continue once that is fixed; see swarmctl cluster status. The opposite setting reverses the change", ct);
+            s, ReadAsync, "The managers continue once that is fixed; see swarmctl cluster status. The opposite setting reverses it", ct);
         EncryptionSection.WriteState(s.Errors, status);
         if (request.HasEnabled && request.Enabled != status.Settings.Enabled)
         {
@@ -53,7 +53,8 @@ internal static class EncryptionFlags
         }
         if (request.Enabled)
         {
-            await s.Errors.WriteLineAsync("Take a new backup, because an earlier one would restore the earlier setting: swarmctl cluster backup");
+            await s.Errors.WriteLineAsync(
+                "Take a new backup, because an earlier one would restore the earlier setting: swarmctl cluster backup");
         }
 
         async Task<string?> ReadAsync()

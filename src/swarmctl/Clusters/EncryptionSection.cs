@@ -56,8 +56,8 @@ internal static class EncryptionSection
         }
         if (status is { Settings.Enabled: true, UserspaceNodes: > 0 })
         {
-            output.WriteLine(
-                $"  wireguard-go, which is much slower, runs on {UserText.Count(status.UserspaceNodes, "node")}; install the kernel's module");
+            string nodes = UserText.Count(status.UserspaceNodes, "node");
+            output.WriteLine($"  wireguard-go, which is much slower, runs on {nodes}; install the kernel's module");
         }
     }
 

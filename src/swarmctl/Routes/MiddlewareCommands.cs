@@ -55,7 +55,8 @@ internal static class MiddlewareCommands
             string[] pair = word.Split('=', 2);
             middleware.Options[pair[0]] = pair is [_, var value]
                 ? value
-                : throw new UserException($"invalid argument {index + 1}: expected OPTION=VALUE, such as ipallowlist.sourcerange=192.0.2.0/24");
+                : throw new UserException(
+                    $"invalid argument {index + 1}: expected OPTION=VALUE, such as ipallowlist.sourcerange=192.0.2.0/24");
         }
         await ChangeSettingsAsync(s, Replace, ct);
         s.Output.WriteLine(middleware.Name);

@@ -48,7 +48,8 @@ internal static class RouteCommands
         RouteLogsResponse logs = await ResponseAsync(RouteCalls.Routes(s).LogsAsync(new() { Host = host }, cancellationToken: ct));
         if (logs.SilentRouters.Count > 0)
         {
-            s.Around.Warn($"the requests of these routers are missing, as they did not respond: {OneLine.Of(string.Join(", ", logs.SilentRouters))}");
+            s.Around.Warn(
+                $"the requests of these routers are missing, as they did not respond: {OneLine.Of(string.Join(", ", logs.SilentRouters))}");
         }
         if (s.Json)
         {

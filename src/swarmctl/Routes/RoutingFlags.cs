@@ -31,7 +31,8 @@ internal static class RoutingFlags
         Description = "Redirect HTTP to HTTPS for all routes that serve HTTPS (=false turns it off)",
     };
 
-    public static Option[] All => [AcmeCa, AcmeDirectory, .. DnsFlags.All, AcmeEmail, ConsoleHost, EntryPoints, ExposeByDefault, RedirectHttps];
+    public static Option[] All =>
+        [AcmeCa, AcmeDirectory, .. DnsFlags.All, AcmeEmail, ConsoleHost, EntryPoints, ExposeByDefault, RedirectHttps];
 
     public static async Task ApplyAsync(Session s, CancellationToken ct)
     {

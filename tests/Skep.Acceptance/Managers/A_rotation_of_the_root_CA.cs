@@ -32,8 +32,10 @@ public sealed class A_rotation_of_the_root_CA
             async () => (await c.NodesAsync()).All(node => node.Description.TlsInfo.TrustRoot.ToStringUtf8() == root),
             c.LogsAsync);
 
-        Assert.All(c.Daemons, node => Assert.Equal(root, File.ReadAllText(Path.Combine(node.StateDirectory, "certificates/swarm-root-ca.crt"))));
-        await Assert.ThrowsAnyAsync<IOException>(() => open.ReadExactlyAsync(new byte[1 << 20]).AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.All(
+            c.Daemons, node => Assert.Equal(root, File.ReadAllText(Path.Combine(node.StateDirectory, "certificates/swarm-root-ca.crt"))));
+        await Assert.ThrowsAnyAsync<IOException>(
+            () => open.ReadExactlyAsync(new byte[1 << 20]).AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
         using (Grpc.Net.Client.GrpcChannel channel = stolen.ChannelTo(c.Address))
         {
             await Assert.ThrowsAsync<Grpc.Core.RpcException>(async () => await new CA.CAClient(channel).GetRootCACertificateAsync(new()));
@@ -80,7 +82,8 @@ public sealed class A_rotation_of_the_root_CA
         using var root = X509Certificate2.CreateFromPem(await c.OkAsync("cluster", "rotate-ca"));
 
         Assert.All(
-            await c.NodesAsync(), node => Assert.Equal(root.PublicKey.ExportSubjectPublicKeyInfo(), node.Description.TlsInfo.CertIssuerPublicKey));
+            await c.NodesAsync(), node =>
+                Assert.Equal(root.PublicKey.ExportSubjectPublicKeyInfo(), node.Description.TlsInfo.CertIssuerPublicKey));
         await c.OkAsync("service", "update", "box", "--replicas", "2");
         Assert.Contains(await c.RunsAsync("box", 2), running => running.Id == task.Id);
     }

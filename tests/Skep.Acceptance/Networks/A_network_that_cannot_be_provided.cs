@@ -39,7 +39,7 @@ public sealed class A_network_that_cannot_be_provided(SharedLan.Fixture shared)
 
         await c.CreateEchoAsync("private", "--network", "secret");
 
-        await c.UntilPrintsAsync("(?s)secret.*encrypted.*do not encrypt", "service", "why", "private");
+        await c.UntilPrintsAsync("(?s)secret.*encrypted.*--encrypt-traffic", "service", "why", "private");
         Assert.Empty(await c.Skep.RunningAsync("private"));
         await c.RemoveAsync("private");
     }

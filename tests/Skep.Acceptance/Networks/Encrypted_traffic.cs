@@ -42,7 +42,8 @@ public sealed class Encrypted_traffic
             await Wait.Until("the wiretap reads plain text", () => control.Plain is ( > 0, > 0));
 
             // A closed port stops the switch without harm.
-            await c[3].Machine.RunAsync("nft 'add table inet test; add chain inet test in { type filter hook input priority 0; udp dport 4244 drop; }'");
+            await c[3].Machine.RunAsync(
+                "nft 'add table inet test; add chain inet test in { type filter hook input priority 0; udp dport 4244 drop; }'");
             Task<Said> switching = c.Skep.CtlAsync(On);
             await c.UntilPrintsAsync("node-3: WireGuard does not reach node node-[12].*Allow UDP to port 4244", "cluster", "status");
             await traffic.ContinuesAsync();
@@ -124,7 +125,8 @@ public sealed class Encrypted_traffic
         await ConnectsAsync();
 
         await nat.RunAsync("nft 'add chain ip nat through { type filter hook forward priority 0; meta l4proto udp drop; }'");
-        await c.UntilPrintsAsync("WireGuard does not connect node-1 and node-2: the last handshake was", "network", "why", "near", "far:80");
+        await c.UntilPrintsAsync(
+            "WireGuard does not connect node-1 and node-2: the last handshake was", "network", "why", "near", "far:80");
         await c.NamesProblemAsync(c[1], "tunnel", "the tunnel to node node-2 carries no traffic.*UDP port 4244");
         await nat.RunAsync("nft flush chain ip nat through");
         await ConnectsAsync();

@@ -24,7 +24,8 @@ public sealed class A_new_root_CA
     [InlineData(2048, 300, false, "one more year")]
     public void That_would_break_the_cluster_is_refused(int bits, int days, bool forbidsIntermediates, string reason)
     {
-        RpcException error = Assert.Throws<RpcException>(() => RootRotations.Begin(_stored, Own(bits, days, forbidsIntermediates), TimeProvider.System));
+        RpcException error =
+            Assert.Throws<RpcException>(() => RootRotations.Begin(_stored, Own(bits, days, forbidsIntermediates), TimeProvider.System));
 
         Assert.Contains(reason, error.Status.Detail);
         Assert.Null(_stored.RootRotation);

@@ -163,7 +163,7 @@ internal static class ExpectedTable
         }
     }
 
-    private static bool IsSupported(Network network) => network.DriverState.Options.Count == 0;
+    private static bool IsSupported(Network network) => network.DriverState.Options.Keys.All(static key => key == "encrypted");
 
     private static string Plain(string address) => address.Split('/')[0];
 }

@@ -74,12 +74,11 @@ public sealed class The_endpoint_table : IDisposable
     [Fact]
     public void Omits_unsupported_networks_and_tasks_on_nodes_without_a_data_path()
     {
-        Network encrypted = Overlay("encrypted"), ingress = Overlay("ingress");
-        encrypted.DriverState.Options["encrypted"] = "";
+        Network ingress = Overlay("ingress");
         ingress.Spec.Ingress = true;
         _c.Store.Put(NodeAt("n2", endpoint: null));
         _c.Store.Put(
-            Running("a", "n1").On(_net, "10.0.0.2/16").On(encrypted, "10.0.0.2/16").On(ingress, "10.0.0.2/16"),
+            Running("a", "n1").On(_net, "10.0.0.2/16").On(ingress, "10.0.0.2/16"),
             Running("b", "n2").On(_net, "10.0.0.3/16"));
         Assert.Equal([("net", "a")], _c.TableOf("n1").Tasks.Select(t => (t.NetworkId, t.TaskId)));
 

@@ -56,6 +56,21 @@ public sealed class Middlewares_of_administrators
         Assert.Contains("add that route", _cluster.Row("web").Problem);
     }
 
+    [Fact]
+    public void Are_not_bypassed_by_a_copy_of_a_wildcard_or_by_a_wider_route()
+    {
+        _cluster.Define("office", Office);
+        _cluster.Add("web", null, RouteCluster.Traefik(
+            "Host(`*.a.test`) && PathPrefix(`/admin`)",
+            "traefik.http.routers.www.rule=Host(`www.a.test`)",
+            "traefik.http.routers.api.rule=Host(`www.a.test`) && PathRegexp(`^/admin/api/v1`)",
+            "skep.route-middlewares=*.a.test/admin=office"));
+
+        IEnumerable<V1.HttpRoute> routes = _cluster.Table().EntryOf("web").Routes;
+        Assert.Equal(2, routes.Count(static route => route is { Path: "/admin", Middlewares: [{ AllowList: not null }] }));
+        Assert.Equal("api", routes.Single(static route => route.Problem != "").Name);
+    }
+
     [Theory]
     [InlineData("a b", Office, "invalid middleware name")]
     [InlineData("office", "ipallowlist.sourcerange=10.1", "expected an IP address")]

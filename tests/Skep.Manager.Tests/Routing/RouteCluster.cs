@@ -84,7 +84,8 @@ internal static class RouteCluster
 
     public static void FinalizeUpgrade(this StackCluster c)
     {
-        Array.ForEach(["n1", "n2", "n3"], id => c.Store.Change<Node>(id, static n => n.Description.Engine.Labels[SkepMark.EngineLabel] = SkepMark.Version));
+        Array.ForEach(["n1", "n2", "n3"], id => c.Store.Change<Node>(
+            id, static n => n.Description.Engine.Labels[SkepMark.EngineLabel] = SkepMark.Version));
         c.Store.Commit(FinalizedRelease.Write);
     }
 

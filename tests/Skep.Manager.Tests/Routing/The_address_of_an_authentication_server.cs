@@ -36,7 +36,8 @@ public sealed class The_address_of_an_authentication_server
     [Fact]
     public void Opens_the_servers_port_to_routers_while_a_route_uses_it()
     {
-        _cluster.Add("sso_auth", "sso", "traefik.enable=true", "traefik.http.middlewares.login.forwardauth.address=http://auth:9091/verify");
+        _cluster.Add(
+            "sso_auth", "sso", "traefik.enable=true", "traefik.http.middlewares.login.forwardauth.address=http://auth:9091/verify");
         _cluster.Add("web", "shop", RouteCluster.Traefik("Host(`a.test`)", "traefik.http.routers.r.middlewares=login@docker"));
         _cluster.Settle();
         IEnumerable<uint> Ports() => _cluster.Table().Topics.Routes.After(0).Select(static row => row.Entry?.RouteTask)
@@ -60,12 +61,42 @@ public sealed class The_address_of_an_authentication_server
     }
 
     [Fact]
+    public void Is_never_a_host_that_another_team_has_claimed()
+    {
+        _cluster.Grant("team=b");
+        AddWeb("https://sso.example.com/verify");
+        EndpointTable table = _cluster.Table();
+        using StoreSubscription commits = _cluster.Store.Subscribe();
+
+        _cluster.Add("planted", null, "team=b", "skep.route=*.example.com:80");
+
+        Assert.Contains("another team serves", RouteIn(table, commits).Problem);
+    }
+
+    [Fact]
+    public void Is_named_by_the_status_while_it_has_no_task()
+    {
+        AddWeb("http://web:9091/verify");
+
+        Assert.Contains("authentication server web has no serving task", _cluster.Row("web").Problem);
+    }
+
+    [Fact]
+    public void That_DNS_cannot_encode_is_only_its_routes_problem()
+    {
+        AddWeb($"http://{new string('ü', 59)}.example/");
+
+        Assert.Contains("in ASCII", _cluster.Table().EntryOf("web").Routes[0].Problem);
+    }
+
+    [Fact]
     public void Is_outside_only_for_a_service_that_can_get_there()
     {
         AddWeb("https://sso.example.com/verify");
         Assert.Equal(Reach.Outside, _cluster.Table().EntryOf("web").Routes[0].Middlewares[0].ForwardAuth.Reach);
 
-        _cluster.Store.Commit(static tx => tx.Create(new Network { Id = "back", Spec = new() { Annotations = new() { Name = "back" }, Internal = true } }));
+        _cluster.Store.Commit(
+            static tx => tx.Create(new Network { Id = "back", Spec = new() { Annotations = new() { Name = "back" }, Internal = true } }));
         Connect("web", "back");
         Assert.Contains("only on internal networks", _cluster.Row("web").Problem);
     }

@@ -37,9 +37,8 @@ public sealed class A_service_whose_network_fits_no_node : IDisposable
         }
 
         await ExpectAsync(
-            "requires a Docker Engine (network back: it is encrypted, and Skep nodes do not encrypt overlay traffic); "
-            + "host-skep: a Skep node",
-            "Use a network that Skep nodes support, or join a Docker Engine as a worker: docker swarm join.");
+            "requires a node that encrypts its traffic (network back is encrypted); host-skep: a Skep node that does not",
+            "Encrypt the traffic between nodes: swarmctl cluster update default --encrypt-traffic.");
     }
 
     [Theory]

@@ -9,8 +9,8 @@ public sealed class The_endpoint_of_a_WireGuard_peer
     private static readonly IPEndPoint Learned = IPEndPoint.Parse("192.0.2.2:50000");
     private static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch.AddYears(50);
 
-    private static readonly EncryptionPlan Plan = new(
-        new() { Subnet = "198.19.0.0/16" }, null, [new("n2", "n2", "key", IPAddress.Parse("198.19.0.2"), [Advertised, Seen], true)], [], false, true);
+    private static readonly WantedPeer Peer = new("n2", "n2", "key", IPAddress.Parse("198.19.0.2"), [Advertised, Seen], IsChecked: true);
+    private static readonly EncryptionPlan Plan = new(new() { Subnet = "198.19.0.0/16" }, null, [Peer], [], false, true);
 
     private PeerEndpoints _endpoints = new(new Dictionary<string, IPEndPoint>());
 

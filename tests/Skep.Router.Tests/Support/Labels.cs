@@ -8,7 +8,8 @@ internal static class Labels
 {
     /// <summary>The routes of one router for <see cref="Site"/>, with a middleware that has these options.</summary>
     public static HttpRoute[] WithMiddleware(params string[] options) =>
-        Routes([$"routers.r.rule=Host(`{Site}`)", "routers.r.middlewares=m", .. options.Select(static option => $"middlewares.m.{option}")]);
+        Routes([$"routers.r.rule=Host(`{Site}`)", "routers.r.middlewares=m", .. options.Select(
+            static option => $"middlewares.m.{option}")]);
 
     /// <param name="labels">Without <c>traefik.http.</c></param>
     public static HttpRoute[] Routes(params string[] labels)

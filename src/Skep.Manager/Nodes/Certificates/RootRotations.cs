@@ -65,7 +65,8 @@ internal static class RootRotations
             CaCert = rotation.CaCert,
             CaKey = rotation.CaKey,
             CaCertHash = root.DigestText,
-            JoinTokens = new() { Worker = $"{JoinToken.Generate(root, cluster.Fips)}", Manager = $"{JoinToken.Generate(root, cluster.Fips)}" },
+            JoinTokens =
+                new() { Worker = $"{JoinToken.Generate(root, cluster.Fips)}", Manager = $"{JoinToken.Generate(root, cluster.Fips)}" },
             LastForcedRotation = cluster.RootCa.LastForcedRotation,
         };
     }
@@ -90,7 +91,8 @@ internal static class RootRotations
     private static ByteString IssuerKeyOf(RootCa root) => ByteString.CopyFrom(root.Roots[0].PublicKey.ExportSubjectPublicKeyInfo());
 
     private static bool ForbidsIntermediates(X509Certificate2 root) =>
-        root.Extensions.OfType<X509BasicConstraintsExtension>().Any(static e => e is { HasPathLengthConstraint: true, PathLengthConstraint: 0 });
+        root.Extensions.OfType<X509BasicConstraintsExtension>()
+            .Any(static e => e is { HasPathLengthConstraint: true, PathLengthConstraint: 0 });
 
     // OpenSSL refuses weaker keys, and Docker Engines other curves.
     private static bool HasAcceptedKey(X509Certificate2 root)

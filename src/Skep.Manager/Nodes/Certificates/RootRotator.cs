@@ -35,7 +35,8 @@ internal sealed class RootRotator(ClusterStore store, TimeProvider time, ILogger
         string[] due =
         [
             .. awaited.Where(node => node.Status?.State == NodeStatus.Types.State.Ready && !IsRenewing(node))
-                .OrderBy(node => _askedAt.GetValueOrDefault(node.Id)).Take(MaxRenewing - awaited.Count(IsRenewing)).Select(static n => n.Id),
+                .OrderBy(node => _askedAt.GetValueOrDefault(node.Id)).Take(MaxRenewing - awaited.Count(IsRenewing))
+                    .Select(static n => n.Id),
         ];
         await store.BatchAsync(due, AskToRenew, ct);
         Array.ForEach(due, id => _askedAt[id] = time.GetTimestamp());

@@ -92,7 +92,8 @@ internal sealed class EncryptionReport(EncryptionFacts facts, Func<string, strin
         return status.Settings switch
         {
             { Enabled: true, Phase: EncryptionPhase.Require } => $"Encryption is not confirmed by {nodes}",
-            _ => $"Encryption is being turned {(status.Settings.Enabled ? "on" : "off")}{(nodes.Length > 0 ? $", and waits for {nodes}" : "")}",
+            _ => $"Encryption is being turned {(status.Settings.Enabled ? "on" : "off")}"
+                + (nodes.Length > 0 ? $", and waits for {nodes}" : ""),
         };
     }
 
@@ -123,7 +124,9 @@ internal sealed class EncryptionReport(EncryptionFacts facts, Func<string, strin
     {
         string? key = EncryptionLabels.OfferOf(node)?.PublicKey;
         bool isTaken = facts.Peers.GetValueOrDefault(node.Id)?.PublicKey != key && facts.Peers.Values.Any(peer => peer.PublicKey == key);
-        return isTaken ? "another node has its WireGuard key; delete worker/wireguard.key in its state directory, and restart swarmd" : null;
+        return isTaken
+            ? "another node has its WireGuard key; delete worker/wireguard.key in its state directory, and restart swarmd"
+            : null;
     }
 
     private IEnumerable<string> NotCovered()

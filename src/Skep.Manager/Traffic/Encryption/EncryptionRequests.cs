@@ -69,7 +69,8 @@ internal static class EncryptionRequests
         }
 
         // After a restore, the nodes continue from where they are, so that none falls back to plain text on the way.
-        EncryptionPhase reached = facts.Ahead.Max(static node => (EncryptionPhase?)EncryptionLabels.AppliedBy(node).Phase) ?? settings.Phase;
+        EncryptionPhase reached =
+            facts.Ahead.Max(static node => (EncryptionPhase?)EncryptionLabels.AppliedBy(node).Phase) ?? settings.Phase;
         (settings.Enabled, settings.Phase) = (isOn, isOn && reached == EncryptionPhase.Off ? EncryptionPhase.Prepare : reached);
     }
 
@@ -84,7 +85,8 @@ internal static class EncryptionRequests
         ];
         if (unable.Length > 0)
         {
-            throw Refusal.Precondition($"{UserText.Count(unable.Length, "node")} cannot encrypt:{string.Concat(unable.Take(MaxNodesNamed))}");
+            throw Refusal.Precondition(
+                $"{UserText.Count(unable.Length, "node")} cannot encrypt:{string.Concat(unable.Take(MaxNodesNamed))}");
         }
     }
 
@@ -111,7 +113,8 @@ internal static class EncryptionRequests
         ];
         foreach ((string range, string owner) in used)
         {
-            if (IPNetwork.TryParse(range, out IPNetwork other) && (other.Contains(subnet.BaseAddress) || subnet.Contains(other.BaseAddress)))
+            if (IPNetwork.TryParse(range, out IPNetwork other)
+                && (other.Contains(subnet.BaseAddress) || subnet.Contains(other.BaseAddress)))
             {
                 throw Refusal.Precondition($"the subnet {subnet} for WireGuard overlaps {owner}; choose another with --encryption-subnet");
             }

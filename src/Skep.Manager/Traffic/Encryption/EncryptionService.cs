@@ -72,10 +72,12 @@ public sealed partial class EncryptionService(ClusterStore store, NodeHealthServ
 
     private EncryptionReport Report()
     {
-        var findings = new Lazy<ILookup<string, string>>(() => health.NetworkFindings().ToLookup(static f => f.Node.Id, static f => f.Text));
+        var findings =
+            new Lazy<ILookup<string, string>>(() => health.NetworkFindings().ToLookup(static f => f.Node.Id, static f => f.Text));
         return new(new(store.CaptureLists()), nodeId => findings.Value[nodeId].FirstOrDefault());
     }
 
-    [LoggerMessage(EventId = 7101, Level = LogLevel.Information, Message = "Encryption of traffic: all nodes are ready for the phase {Phase}")]
+    [LoggerMessage(
+        EventId = 7101, Level = LogLevel.Information, Message = "Encryption of traffic: all nodes are ready for the phase {Phase}")]
     private static partial void LogPhase(ILogger logger, EncryptionPhase phase);
 }

@@ -28,6 +28,7 @@ internal sealed class ReportBatch
             HttpAddress = report.HttpAddress,
             HttpsAddress = report.HttpsAddress,
             FailingTasks = { report.FailingTasks.Take(MaxFailingTasks) },
+            FailingRoutes = { report.FailingRoutes },
             Problems = { report.Problems.Take(MaxProblems) },
         };
         if (_period < Interval && status.Equals(_sentStatus))

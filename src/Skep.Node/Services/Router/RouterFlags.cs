@@ -24,7 +24,8 @@ internal static class RouterFlags
     };
     public static readonly Option<string> HealthPath = Flag.Text(
         "--router-health-path", "Path at which the router itself responds with 200, for the checks of a load balancer");
-    public static readonly Option<string> AccessLog = Flag.Text("--router-access-log", "File to which the router appends a line per request");
+    public static readonly Option<string> AccessLog =
+        Flag.Text("--router-access-log", "File to which the router appends a line per request");
 
     public static readonly ServiceDefinition Service = new(
         "HTTP router", [Http, Https, TrustedProxy, ProxyProtocol, HealthPath, AccessLog], Check, Ports)

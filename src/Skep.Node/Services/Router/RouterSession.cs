@@ -156,7 +156,8 @@ internal sealed class RouterSession(
             }
             (_isConnected, _needsNotice, _logged) = (true, false, "");
             served();
-            await outbox.WriteAsync(new() { AppliedSequence = update.Sequence, LogResults = { update.LogQueries.Select(router.Find) } }, ct);
+            await outbox.WriteAsync(
+                new() { AppliedSequence = update.Sequence, LogResults = { update.LogQueries.Select(router.Find) } }, ct);
             foreach (string taskId in update.DrainTaskIds)
             {
                 // Not awaited: it ends with the task's requests, or is canceled with the call.

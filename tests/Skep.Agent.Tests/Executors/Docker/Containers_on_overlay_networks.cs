@@ -151,8 +151,8 @@ public abstract class Containers_on_overlay_networks(Containers_on_overlay_netwo
             Network = new() { Spec = new() { Annotations = new() { Name = "host" } }, DriverState = new() { Name = "host" } },
         };
 
-        Assert.Equal(
-            "network net1: it is encrypted, and Skep nodes do not encrypt overlay traffic",
+        Assert.Contains(
+            "network net1 is encrypted, and this node's traffic is not",
             await RefusalOfAsync(Sleeper(Overlay(1, 5, static n => n.DriverState.Options["encrypted"] = ""))));
         Assert.Equal(
             "networks: a task can use either overlay networks or one node-local network, not net1 and host together",

@@ -54,8 +54,8 @@ public sealed class Certificates_from_ACME : SimulatedLeader
 
     [Theory]
     [InlineData(90, 2)]
-    [InlineData(6, 26)]
-    public async Task Are_renewed_with_a_third_of_their_lifetime_left(int lifetimeDays, int issuances)
+    [InlineData(6, 34)]
+    public async Task Are_renewed_with_at_least_a_third_of_their_lifetime_left(int lifetimeDays, int issuances)
     {
         Authority.Sign = (key, host) => TestCa.Sign(key, Now, TimeSpan.FromDays(lifetimeDays), host);
         await ShopWithAcmeAsync();

@@ -74,7 +74,8 @@ public sealed class Orders_at_Pebble
         using var store = new ClusterStore(TimeProvider.System);
         using var pebble = new Pebble();
         await pebble.StartAsync(httpPort: 1);
-        var context = new OrderContext(store, TimeProvider.System, NullLogger.Instance) { HasRouter = static () => false, UntilAppliedAsync = null! };
+        var context =
+            new OrderContext(store, TimeProvider.System, NullLogger.Instance) { HasRouter = static () => false, UntilAppliedAsync = null! };
         await using var loop = new CertificateKeeperLoop(new(context), context);
         loop.Start();
         string variables = $"# for tests\r\nexport EXEC_PATH={pebble.CreateDnsProvider("right-token")}\nEXEC_POLLING_INTERVAL=1\n";
@@ -82,13 +83,14 @@ public sealed class Orders_at_Pebble
         await store.SecretAsync("right", $"{variables}TOKEN=\"right-token\"");
         await store.RouteAsync("shop", Wildcard);
 
-        await store.SetAsync(s => (s.AcmeDirectory, s.AcmeEmail, s.AcmeCa, s.AcmeDns) = (pebble.Directory, "a@example.com", TestCa.RootPem, new()
+        var dns = new AcmeDns
         {
             Provider = "exec",
             SecretId = "wrong",
             Domains = { "example.com" },
             Flags = { $"--dns.resolvers={pebble.DnsAddress}", "--dns.disable-cp" },
-        }));
+        };
+        await store.SetAsync(s => (s.AcmeDirectory, s.AcmeEmail, s.AcmeCa, s.AcmeDns) = (pebble.Directory, "a@b.org", TestCa.RootPem, dns));
         Assert.DoesNotContain("wrong-token", (await UntilAsync(store, Wildcard, static s => s.Problem.Contains("by DNS failed"))).Problem);
 
         await store.SetAsync(static s => s.AcmeDns.SecretId = "right");

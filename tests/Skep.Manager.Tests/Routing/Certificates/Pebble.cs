@@ -27,7 +27,7 @@ internal sealed class Pebble : IDisposable
             #!/bin/sh
             [ "$TOKEN" = {{token}} ] || { echo "wrong token $TOKEN"; exit 1; }
             [ "$1" = present ] && action=set || action=clear
-            curl -sf --noproxy '*' -d "{"host":"$2","value":"$3"}" {{_management}}/$action-txt
+            curl -sf --noproxy '*' -d "{\"host\":\"$2\",\"value\":\"$3\"}" {{_management}}/$action-txt
             """);
         string path = Path.Combine(_directory.FullName, "provider");
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);

@@ -49,7 +49,7 @@ public sealed class Private_keys_of_sites : SimulatedLeader
         Assert.Equal((Served()!, Served("shop.internal")!), (restored.Served()!, restored.Served("shop.internal")!));
         Assert.Equal(Store.Read(StoredCertificates.PrivateCa.All), restored.Store.Read(StoredCertificates.PrivateCa.All));
         Assert.Equal(Store.Read(StoredCertificates.Account.All), restored.Store.Read(StoredCertificates.Account.All));
-        Assert.Empty(restored.Authority.Requests);
+        Assert.All(restored.Authority.Requests, static request => Assert.Equal("/directory", request.Path));
     }
 
     private static bool HasKey(IMessage message) => Encoding.Latin1.GetString(message.ToByteArray()).Contains("PRIVATE KEY");

@@ -86,6 +86,10 @@ internal sealed class RouteEntries(Topics topics, IStoreLists objects, HashSet<s
         }
     }
 
+    private static bool Overlap(HttpRoute held, HttpRoute other) => held.Host == other.Host
+        && (other.Path.StartsWith(held.Path, StringComparison.Ordinal)
+            || (other.Condition is not null && held.Path.StartsWith(other.Path, StringComparison.Ordinal)));
+
     private static bool IsGuard(HttpMiddleware step) =>
         step.BasicAuth is not null || step.ForwardAuth is not null || step.AllowList is not null || step.RateLimit is not null;
 
@@ -107,7 +111,7 @@ internal sealed class RouteEntries(Topics topics, IStoreLists objects, HashSet<s
         return entry;
     }
 
-    // A route with a login stays without its claim if it lies within one that the service holds, which would otherwise serve its path.
+    // A route with a login stays without its claim if it overlaps one that the service holds, which would otherwise serve its path.
     private HttpRoute[] PublishedRoutesOf(string id)
     {
         ILookup<bool, HttpRoute> byClaim = _index.RoutesOf(id).Routes.Select(static r => r.Route).ToLookup(r => _index.HoldsClaim(id, r));
@@ -115,7 +119,7 @@ internal sealed class RouteEntries(Topics topics, IStoreLists objects, HashSet<s
         [
             .. byClaim[true],
             .. byClaim[false].Where(r => (r.Problem != "" || r.Middlewares.Any(IsGuard))
-                && byClaim[true].Any(held => held.Host == r.Host && r.Path.StartsWith(held.Path, StringComparison.Ordinal))),
+                && byClaim[true].Any(held => Overlap(held, r))),
         ];
     }
 

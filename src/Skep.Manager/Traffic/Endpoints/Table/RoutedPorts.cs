@@ -2,7 +2,9 @@ using Skep.V1;
 
 namespace Skep.Manager.Endpoints.Table;
 
-/// <summary>The ports of each service to which routers connect: those of its routes, and those that other routes ask to authenticate.</summary>
+/// <summary>
+/// The ports of each service to which routers connect: those of its routes, and those that other routes ask to authenticate.
+/// </summary>
 internal sealed class RoutedPorts
 {
     private readonly Dictionary<string, (string ServiceId, uint Port)[]> _usedBy = new(StringComparer.Ordinal);
@@ -16,7 +18,8 @@ internal sealed class RoutedPorts
     public List<string> Set(string serviceId, IEnumerable<HttpRoute> routes)
     {
         _usedBy.Remove(serviceId, out (string ServiceId, uint Port)[]? before);
-        (string ServiceId, uint Port)[] after = [.. routes.Where(static r => r.Problem == "").SelectMany(r => TargetsOf(serviceId, r)).Distinct()];
+        (string ServiceId, uint Port)[] after =
+            [.. routes.Where(static r => r.Problem == "").SelectMany(r => TargetsOf(serviceId, r)).Distinct()];
         if (after.Length > 0)
         {
             _usedBy[serviceId] = after;

@@ -76,7 +76,8 @@ internal sealed class AcmeClient(string directoryUrl, HttpMessageHandler handler
         {
             return null;
         }
-        JsonElement window = (await _transport.ReadAsync(HttpMethod.Get, $"{url.TrimEnd('/')}/{certificateId}", ct)).Json.Member("suggestedWindow");
+        JsonElement window =
+            (await _transport.ReadAsync(HttpMethod.Get, $"{url.TrimEnd('/')}/{certificateId}", ct)).Json.Member("suggestedWindow");
         return DateTimeOffset.TryParse(window.Text("start"), CultureInfo.InvariantCulture, out DateTimeOffset start)
             && DateTimeOffset.TryParse(window.Text("end"), CultureInfo.InvariantCulture, out DateTimeOffset end) && start <= end
             ? (start, end)

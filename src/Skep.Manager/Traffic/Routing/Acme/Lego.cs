@@ -5,7 +5,9 @@ using Skep.V1;
 
 namespace Skep.Manager.Routing.Acme;
 
-/// <summary>Obtains a certificate with the program lego, which knows the APIs of DNS providers. It never gets the certificate's key.</summary>
+/// <summary>
+/// Obtains a certificate with the program lego, which knows the APIs of DNS providers. It never gets the certificate's key.
+/// </summary>
 internal static class Lego
 {
     private const string Memory = "/dev/shm";
@@ -22,7 +24,8 @@ internal static class Lego
         RoutingSettings settings, Dictionary<string, string> credentials, AcmeAccount account, byte[] request, CancellationToken ct)
     {
         // The account's key is a file while lego runs, and should not reach a disk.
-        string home = Path.Combine(Directory.Exists(Memory) ? Memory : Path.GetTempPath(), $"skep-lego-{RandomNumberGenerator.GetHexString(32)}");
+        string home =
+            Path.Combine(Directory.Exists(Memory) ? Memory : Path.GetTempPath(), $"skep-lego-{RandomNumberGenerator.GetHexString(32)}");
         Directory.CreateDirectory(home, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         try
         {
@@ -86,7 +89,8 @@ internal static class Lego
             await lego.WaitForExitAsync(timeout.Token);
             if (lego.ExitCode != 0)
             {
-                throw new IOException($"lego: {Redact(string.Join(' ', last.LastOrDefault(static lines => lines.Length > 0) ?? []), credentials)}");
+                throw new IOException(
+                    $"lego: {Redact(string.Join(' ', last.LastOrDefault(static lines => lines.Length > 0) ?? []), credentials)}");
             }
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
@@ -107,8 +111,8 @@ internal static class Lego
         }
         catch (Win32Exception e)
         {
-            throw new FileNotFoundException(
-                $"the leader cannot run lego ({new Win32Exception(e.NativeErrorCode).Message}): install it on all managers: apt install lego", e);
+            string reason = new Win32Exception(e.NativeErrorCode).Message;
+            throw new FileNotFoundException($"the leader cannot run lego ({reason}): install it on all managers: apt install lego", e);
         }
     }
 

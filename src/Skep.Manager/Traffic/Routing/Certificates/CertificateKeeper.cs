@@ -106,14 +106,16 @@ internal sealed class CertificateKeeper(OrderContext context) : StoreWorker
 
         bool hasRouter = context.HasRouter();
         var sites = facts.Sites.ToDictionary(static site => site.Host);
-        ILookup<bool, string> canStart = plan.ToOrder.ToLookup(host => hasRouter || sites[host].UsesDns || facts.OrderOf(host)?.Placed is not null);
+        ILookup<bool, string> canStart =
+            plan.ToOrder.ToLookup(host => hasRouter || sites[host].UsesDns || facts.OrderOf(host)?.Placed is not null);
 
         // One at a time, because a host and the wildcard below it are validated by the same record.
         int freeForDns = _attempts.Keys.Any(host => sites.GetValueOrDefault(host)?.UsesDns == true) ? 0 : 1;
         ILookup<bool, Site> byDns = canStart[true].Select(host => sites[host]).ToLookup(static site => site.UsesDns);
         foreach (Site site in byDns[true].Take(freeForDns).Concat(byDns[false]).Take(MaxAttempts - _attempts.Count))
         {
-            _attempts[site.Host] = new OrderAttempt(context, SessionFor(facts, ct), site, facts.Orders.GetValueOrDefault(site.Host)).RunAsync();
+            _attempts[site.Host] =
+                new OrderAttempt(context, SessionFor(facts, ct), site, facts.Orders.GetValueOrDefault(site.Host)).RunAsync();
         }
         CheckRenewals(facts, ct);
         _awaitsRouter = canStart[false].Any();

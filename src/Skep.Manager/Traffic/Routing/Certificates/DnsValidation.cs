@@ -21,7 +21,7 @@ internal static class DnsValidation
         AcmeDns dns = settings.AcmeDns;
         if (dns.Provider is "" or "manual" or { Length: > 32 } || !dns.Provider.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-'))
         {
-            return $"invalid DNS provider {UserText.Quote(UserText.Short(dns.Provider))}: expected a code from `lego dnshelp`, such as route53";
+            return $"invalid DNS provider {UserText.Quote(UserText.Short(dns.Provider))}: expected a code from `lego dnshelp`";
         }
         if (dns.Domains.Count is 0 or > MaxDomains || dns.Domains.Any(static d => HostNames.Normalize(d) != d || HostNames.IsWildcard(d)))
         {
@@ -68,7 +68,8 @@ internal static class DnsValidation
             if (assignment.Split('=', 2, StringSplitOptions.TrimEntries) is not [{ Length: > 0 } name, var value]
                 || !name.All(static c => char.IsAsciiLetterOrDigit(c) || c == '_') || value.Contains('\0'))
             {
-                throw new InvalidDataException($"line {index + 1} of secret {secret.Spec.Annotations.Name} is invalid: expected NAME=VALUE");
+                throw new InvalidDataException(
+                    $"line {index + 1} of secret {secret.Spec.Annotations.Name} is invalid: expected NAME=VALUE");
             }
             variables[name] = value is ['"', .., '"'] or ['\'', .., '\''] ? value[1..^1] : value;
         }

@@ -83,7 +83,8 @@ internal sealed class OrderAttempt(OrderContext context, AcmeSession session, Si
         string key = PemBundle.NewKey();
         try
         {
-            Dictionary<string, string> credentials = context.Store.Read(view => DnsValidation.CredentialsOf(session.Settings.AcmeDns, view));
+            Dictionary<string, string> credentials =
+                context.Store.Read(view => DnsValidation.CredentialsOf(session.Settings.AcmeDns, view));
             return await StoreAsync(await Lego.ObtainAsync(session.Settings, credentials, account, SigningRequest(key), _ct), key);
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)

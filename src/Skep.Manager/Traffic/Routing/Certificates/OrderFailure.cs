@@ -17,7 +17,7 @@ internal sealed record OrderFailure(string Reason, string Problem)
     { IsOutage = true };
 
     public static readonly OrderFailure YoungOrderNotFound =
-        new("unavailable", "the authority does not find the order that it has just accepted: wait for the next attempt") { IsOutage = true };
+        new("unavailable", "the authority does not find its new order yet: wait for the next attempt") { IsOutage = true };
 
     /// <summary>It counts against no limit of the authority, so the next attempt can follow soon.</summary>
     public bool IsOutage { get; init; }
@@ -81,7 +81,7 @@ internal sealed record OrderFailure(string Reason, string Problem)
             {
                 RetryAfter = OrderBackoff.DefaultRateLimit,
             },
-        _ => new("dns", $"the validation by DNS failed ({e.Message}): check the --acme-dns settings, then run `swarmctl route renew {host}`"),
+        _ => new("dns", $"the validation by DNS failed ({e.Message}): check its settings, then run `swarmctl route renew {host}`"),
     };
 
     /// <summary>The authority did something that ends the order.</summary>

@@ -18,7 +18,9 @@ internal sealed record Site(string Host)
 
     public StoredSiteCertificate? Issued { get; init; }
 
-    /// <summary>Whether ACME validates the host by DNS, which also works for wildcards and for hosts that the authority cannot reach.</summary>
+    /// <summary>
+    /// Whether ACME validates the host by DNS, which also works for wildcards and for hosts that the authority cannot reach.
+    /// </summary>
     public bool UsesDns { get; init; }
 
     public IEnumerable<SecretCertificate> Covering => Secrets.Where(secret => secret.Bundle?.Covers(Host) == true);

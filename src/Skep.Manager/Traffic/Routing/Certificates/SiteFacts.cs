@@ -40,7 +40,8 @@ internal sealed record SiteFacts(
         if (settings.ConsoleHost.Length > 0)
         {
             string host = settings.ConsoleHost;
-            sites.Add(new(host) { IsConsole = true, Issued = issued.GetValueOrDefault(host), UsesDns = DnsValidation.Covers(settings, host) });
+            sites.Add(
+                new(host) { IsConsole = true, Issued = issued.GetValueOrDefault(host), UsesDns = DnsValidation.Covers(settings, host) });
         }
         return new(settings, sites, issued, StoredCertificates.Orders.All(view).ToDictionary(), lapsed);
     }

@@ -50,7 +50,8 @@ internal static class SiteStatuses
 
     private static string? WhyNoOrder(Site site) => site.Issuer switch
     {
-        Source.None when site.Secrets.Count == 0 => $"ACME cannot validate a wildcard host over HTTP: add it to --acme-dns-domains, or {SecretFix}",
+        Source.None when site.Secrets.Count == 0 =>
+            $"ACME cannot validate a wildcard host over HTTP: add it to --acme-dns-domains, or {SecretFix}",
         Source.Acme => $"{(site.Issued is null ? "no certificate is ordered" : "the certificate is not renewed")}, because ACME is off: "
             + "run `swarmctl cluster update default --acme-directory letsencrypt --acme-email ADDRESS`"
             + (site.IsConsole || site.Secrets.Count > 0 ? "" : ", or set a secret with --route-certificate"),

@@ -2,6 +2,8 @@ using System.Net;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.Specs.Routes;
 using Skep.Store;
 using Skep.V1;
 using ForwardAuth = Skep.V1.HttpMiddleware.Types.ForwardAuth;
@@ -20,7 +22,8 @@ internal sealed class AuthServers
     private readonly Counts<string> _servicesByName = new();
 
     // The services with routes whose addresses were resolved by a name, or from the networks of the service with an ID.
-    private readonly Dictionary<string, HashSet<string>> _usersOf = new(StringComparer.Ordinal);
+    private readonly Counts<string> _usersOf = new();
+    private readonly Counts<string> _keysOf = new();
 
     public AuthServers(IStoreLists view)
     {
@@ -59,11 +62,20 @@ internal sealed class AuthServers
         (List<string> before, List<string> after) = (NamesOf(old), NamesOf(exists ? service : null));
         before.ForEach(name => _servicesByName.Remove(name, service.Id));
         after.ForEach(name => _servicesByName.Add(name, service.Id));
-        return [.. before.Concat(after).Append(service.Id).SelectMany(key => _usersOf.Remove(key, out HashSet<string>? users) ? users : [])];
+        List<string> users = [.. before.Concat(after).Append(service.Id).SelectMany(UsersOf)];
+        foreach (string key in _keysOf.Of(service.Id).ToList())
+        {
+            _keysOf.Remove(service.Id, key);
+            _usersOf.Remove(key, service.Id);
+        }
+        return users;
     }
 
+    /// <summary>The IDs of the services whose routes depend on who has a name.</summary>
+    public IReadOnlyCollection<string> UsersOf(string name) => _usersOf.Of(name);
+
     /// <summary>Completes the forward authentications of a service's route, or gives it a problem.</summary>
-    public void Resolve(HttpRoute route, Service user, Teams teams)
+    public void Resolve(HttpRoute route, Service user, Teams teams, ClaimRules claims)
     {
         for (int i = 0; i < route.Middlewares.Count; i++)
         {
@@ -71,7 +83,7 @@ internal sealed class AuthServers
             {
                 continue;
             }
-            if (Resolve(auth, user, teams) is { } problem)
+            if (Resolve(auth, user, teams, claims) is { } problem)
             {
                 route.Problem = problem;
                 route.Middlewares.Clear();
@@ -92,7 +104,8 @@ internal sealed class AuthServers
 
     private static List<string> NamesOf(Service? service) => service is null
         ? []
-        : [.. OwnNamesOf(service).Concat(NetworksOf(service).SelectMany(static n => n.Aliases)).Select(static n => n.ToLowerInvariant()).Distinct()];
+        : [.. OwnNamesOf(service).Concat(NetworksOf(service).SelectMany(static n => n.Aliases))
+            .Select(static n => n.ToLowerInvariant()).Distinct()];
 
     private static bool HasFullName(Service service, string name) =>
         name.Equals(service.Spec.Annotations.Name, StringComparison.OrdinalIgnoreCase);
@@ -103,22 +116,29 @@ internal sealed class AuthServers
         && (HasFullName(to, name) || network.Aliases.Contains(name, StringComparer.OrdinalIgnoreCase)));
 
     // Returns the problem, or null.
-    private string? Resolve(ForwardAuth auth, Service user, Teams teams)
+    private string? Resolve(ForwardAuth auth, Service user, Teams teams, ClaimRules claims)
     {
-        string host = new Uri(auth.Address).IdnHost;
+        string host = new Uri(auth.Address).Host.TrimEnd('.');
         string name = host.StartsWith("tasks.", StringComparison.Ordinal) ? host["tasks.".Length..] : host;
         Service definer = _services[auth.DefinedBy.Length > 0 ? auth.DefinedBy : user.Id];
         Watch(name, user);
         Watch(definer.Id, user);
+        Watch(user.Id, user);
         Service[] reached =
         [
             .. _servicesByName.Of(name).Select(id => _services[id])
-                .Where(server => auth.IsAdministrators ? HasFullName(server, name) : Reaches(definer, server, name)),
+                .Where(server => auth.IsAdministrators ? HasFullName(server, name) && name != "localhost" : Reaches(definer, server, name)),
         ];
         string subject = $"its authentication server {UserText.Short(host)}";
         if (reached.Length == 0)
         {
-            return ResolveOutside(auth, host, definer) is { } why ? $"{subject} {why}" : null;
+            // The address may lead back to the cluster's routers, where any team can claim a host that is free.
+            List<string> routed = [.. AddedRoutes.Overlapping(host, static () => [])];
+            routed.ForEach(key => Watch(key, user));
+            string? why = routed.SelectMany(claims.HoldersOf).All(holder => teams.Trusts(user, holder))
+                ? ResolveOutside(auth, host, definer)
+                : "is a host that another team serves: remove that team's route, or use another server";
+            return why is null ? null : $"{subject} {why}";
         }
 
         // Whoever can change the server can let anyone in.
@@ -152,11 +172,22 @@ internal sealed class AuthServers
         {
             return "is not a service on a network of the service that defines the middleware: deploy it, or connect both to one network";
         }
+        if (SkepLabels.Of(definer)[SkepLabels.NetworkOf] is { } owner)
+        {
+            return $"is outside the cluster: define the middleware on {owner}, whose network the service shares";
+        }
         auth.Reach = Reach.Outside;
         return NetworksOf(definer).Any() && NetworksOf(definer).All(network => _internalNetworks.Contains(network.Target))
             ? "is outside the cluster, but the service that defines the middleware is only on internal networks: add another network"
             : null;
     }
 
-    private void Watch(string key, Service user) => (_usersOf.GetValueOrDefault(key) ?? (_usersOf[key] = [])).Add(user.Id);
+    private void Watch(string key, Service user)
+    {
+        if (_usersOf[key, user.Id] == 0)
+        {
+            _usersOf.Add(key, user.Id);
+            _keysOf.Add(user.Id, key);
+        }
+    }
 }

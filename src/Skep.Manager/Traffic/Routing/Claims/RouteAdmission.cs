@@ -43,7 +43,8 @@ internal sealed class RouteAdmission(WriteTransaction tx, LabelScope? visible)
 
         // An earlier release would serve the routes without these middlewares.
         string guards = SkepLabels.RouteMiddlewares.Name;
-        if (service.Spec.Annotations.Labels.ContainsKey(guards) && FinalizedRelease.WhyNot(tx, Feature.RouterSettings, $"label {guards}") is { } early)
+        if (service.Spec.Annotations.Labels.ContainsKey(guards)
+            && FinalizedRelease.WhyNot(tx, Feature.RouterSettings, $"label {guards}") is { } early)
         {
             errors.Add($"annotations.labels.{guards}", early, StatusCode.FailedPrecondition);
         }

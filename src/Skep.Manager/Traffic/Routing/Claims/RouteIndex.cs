@@ -71,7 +71,7 @@ internal sealed class RouteIndex
         var routes = ServiceRoutes.Of(service, Settings, name => _middlewares.Find(name, service, _teams));
         foreach (DeclaredRoute declared in routes.Routes)
         {
-            _authServers.Resolve(declared.Route, service, _teams);
+            _authServers.Resolve(declared.Route, service, _teams, Rules);
         }
         return routes;
     }
@@ -195,6 +195,7 @@ internal sealed class RouteIndex
     private void NoteChange(string host)
     {
         _changedServices.UnionWith(_records.GetValueOrDefault(host)?.Claims.Select(static c => c.ServiceId) ?? []);
+        _changedServices.UnionWith(_authServers.UsersOf(host));
         _changedHosts.Add(host);
         _changedHosts.UnionWith(_hostsBelow.Of(host));
         if (AddedRoutes.WildcardAbove(host) is { } wildcard && _servicesOfHost.Of(wildcard).Count > 0)

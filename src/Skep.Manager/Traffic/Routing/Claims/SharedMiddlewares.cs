@@ -25,7 +25,8 @@ internal sealed class SharedMiddlewares
             {
                 _usersIn.Add(scope, user.Id);
             }
-            string[] trusted = [.. _definersIn.Of(scope).Order(StringComparer.Ordinal).Where(id => teams.Trusts(user, _definers[id].Service))];
+            string[] trusted =
+                [.. _definersIn.Of(scope).Order(StringComparer.Ordinal).Where(id => teams.Trusts(user, _definers[id].Service))];
             SharedMiddleware[] found = Array.ConvertAll(trusted, id => _definers[id].Defined[name]);
             if (found is [var first, ..])
             {

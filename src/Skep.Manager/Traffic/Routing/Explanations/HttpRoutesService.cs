@@ -41,7 +41,8 @@ public sealed partial class HttpRoutesService(ClusterStore store, TimeProvider t
     public override Task<RouteLogsResponse> Logs(RouteLogsRequest request, ServerCallContext context)
     {
         string host = HostOf(request.Host);
-        List<string> services = [.. new RouteExplainer(Facts(), new(request.AnyLabel), TrafficOf).ServicesOf(host).Select(static s => s.Id)];
+        List<string> services =
+            [.. new RouteExplainer(Facts(), new(request.AnyLabel), TrafficOf).ServicesOf(host).Select(static s => s.Id)];
         return services.Count == 0
             ? throw Refusal.NotFound($"no route for {Claims.Claim.NameOf(host)}; `swarmctl route ls` lists the routes")
             : CollectAsync(new() { Host = HostNames.IsWildcard(host) ? "" : host, ServiceIds = { services } }, context.CancellationToken);

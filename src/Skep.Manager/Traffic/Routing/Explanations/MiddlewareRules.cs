@@ -15,7 +15,8 @@ internal static class MiddlewareRules
     /// <exception cref="Grpc.Core.RpcException">One is invalid, or one that is in use would be removed.</exception>
     public static void Check(RoutingSettings wanted, RoutingSettings present, IStoreView view)
     {
-        if (wanted.Middlewares.Sum(static m => m.Options.Count) > MaxOptions || wanted.Middlewares.Sum(static m => m.CalculateSize()) > MaxBytes)
+        if (wanted.Middlewares.Sum(static m => m.Options.Count) > MaxOptions
+            || wanted.Middlewares.Sum(static m => m.CalculateSize()) > MaxBytes)
         {
             throw Refusal.Invalid($"the middlewares exceed {MaxOptions} options or {MaxBytes / 1024} KiB in all: remove unused ones");
         }
@@ -37,7 +38,8 @@ internal static class MiddlewareRules
         foreach (string removed in present.Middlewares.Select(static middleware => middleware.Name).Where(name => !names.Contains(name)))
         {
             List<string> users =
-                [.. view.List<Service>().Where(s => NamedMiddlewares.IsUsedBy(s.Spec, removed)).Select(static s => s.Spec.Annotations.Name)];
+                [.. view.List<Service>().Where(s => NamedMiddlewares.IsUsedBy(s.Spec, removed))
+                    .Select(static s => s.Spec.Annotations.Name)];
             if (users.Count > 0)
             {
                 throw Refusal.Precondition($"middleware {removed} is in use by {UserText.List(users)}: remove it from their labels first");

@@ -91,6 +91,9 @@ internal sealed class RouteFacts(
             static f => (f.Task.TaskId, f.Task.Port),
             static f => (f.Router.Node.Id, $"router {f.Router.Name} cannot reach port {f.Task.Port}: {f.Task.Problem}"));
 
+    private ILookup<(string ServiceId, string Route), string> FailingRoutes => field ??=
+        Routers.SelectMany(static r => r.Report?.FailingRoutes ?? []).ToLookup(static f => (f.ServiceId, f.Route), static f => f.Problem);
+
     private Dictionary<string, StoredRouteOutage> Outages => field ??= RouteOutages.Stored.All(view).ToDictionary(o => o.Key, o => o.Value);
 
     /// <summary>The lasting errors of a service's tasks; null if there are none.</summary>
@@ -116,14 +119,14 @@ internal sealed class RouteFacts(
         return ServiceRoutes.Of(withoutTraefik, [], static _ => null);
     }
 
-    /// <summary>Why a route is not served, whatever the routers and tasks; null if it is.</summary>
+    /// <summary>Why a route is not served, whatever the routers and its own tasks; null if it is.</summary>
     /// <param name="isVisible">Whether the text may name another service.</param>
     public string? WhyNotServed(Service service, HttpRoute route, Func<Service, bool> isVisible) =>
         !Index.HoldsClaim(service.Id, route)
             ? Index.Rules.ConflictOf(service, Claim.Of(route))?.Describe(Claim.Of(route), isVisible)
                 ?? "the leader has not recorded its claim on the host yet"
         : route.Problem.Length > 0 ? route.Problem
-        : null;
+        : WhyAuthenticationFails(service, route);
 
     /// <summary>The certificate of a route that is served on HTTPS, or null.</summary>
     public SiteCertificateStatus? CertificateOf(Service service, HttpRoute route) =>
@@ -153,14 +156,27 @@ internal sealed class RouteFacts(
 
     /// <summary>Whether a router fails on a port of all serving tasks. Tasks on unresponsive nodes alone are the nodes' problem.</summary>
     public bool IsFailing(Service service, uint port) => FailsAtARouter(service, port)
-        && ServingTasksOf(service).Any(t => Nodes.GetValueOrDefault(t.NodeId)?.Status?.State == NodeStatus.Types.State.Ready);
+        && ServingTasksOf(service.Id).Any(t => Nodes.GetValueOrDefault(t.NodeId)?.Status?.State == NodeStatus.Types.State.Ready);
 
     /// <summary>Whether one router reaches none of the serving tasks. Routers that each reach another task serve the route.</summary>
     public bool FailsAtARouter(Service service, uint port) => Routers.Any(router =>
-        ServingTasksOf(service).All(task => Failing[(task.Id, port)].Any(failure => failure.RouterId == router.Node.Id)));
+        ServingTasksOf(service.Id).All(task => Failing[(task.Id, port)].Any(failure => failure.RouterId == router.Node.Id)));
 
-    private IEnumerable<SwarmTask> ServingTasksOf(Service service) =>
-        tasksOf(service.Id).Where(task => RoutedTasks.IsServing(task, Nodes.GetValueOrDefault(task.NodeId)));
+    private string? WhyAuthenticationFails(Service service, HttpRoute route)
+    {
+        foreach (HttpMiddleware.Types.ForwardAuth auth in route.Middlewares.Select(static step => step.ForwardAuth).Where(
+            static a => a is not null))
+        {
+            if (auth.ServiceId.Length > 0 && !ServingTasksOf(auth.ServiceId).Any())
+            {
+                return $"its authentication server {UserText.Short(new Uri(auth.Address).Host)} has no serving task: start that service";
+            }
+        }
+        return FailingRoutes[(service.Id, route.Name)].FirstOrDefault();
+    }
+
+    private IEnumerable<SwarmTask> ServingTasksOf(string serviceId) =>
+        tasksOf(serviceId).Where(task => RoutedTasks.IsServing(task, Nodes.GetValueOrDefault(task.NodeId)));
 
     private List<ExplainRouteResponse.Types.Task> FindTasks(Service service, uint port) =>
     [

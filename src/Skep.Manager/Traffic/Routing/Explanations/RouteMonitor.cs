@@ -15,6 +15,9 @@ internal sealed partial class RouteMonitor(Func<RouteFacts> facts, TimeProvider 
 
     private const int MaxLinesPerPass = 20;
 
+    // Authentication servers fail without a change of a route.
+    private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
+
     private HashSet<(string Service, string Problem)> _known = [];
     private DateTimeOffset? _due;
     private int _count;
@@ -27,7 +30,7 @@ internal sealed partial class RouteMonitor(Func<RouteFacts> facts, TimeProvider 
 
     public override void Observe(StoreCommit commit)
     {
-        if (_due is null
+        if (_due > time.GetUtcNow() + Delay
             && commit.Changes.Any(static change => RouteIndex.DependsOn(change) || IsRouter(change.Object) || IsRouter(change.Old)))
         {
             _due = time.GetUtcNow() + Delay;
@@ -44,7 +47,7 @@ internal sealed partial class RouteMonitor(Func<RouteFacts> facts, TimeProvider 
             {
                 LogUnserved(logger, service, problem);
             }
-            (_known, _due) = ([.. unserved], null);
+            (_known, _due) = ([.. unserved], time.GetUtcNow() + Period);
             Volatile.Write(ref _count, unserved.Count);
         }
         return Task.CompletedTask;

@@ -10,6 +10,7 @@ internal static class ReportLimits
     public const int MaxProblems = 20;
     public const int MaxTextChars = 500;
     public const int MaxIdChars = 64;
+    public const int MaxRouteChars = 2048;
     public const int MaxRequests = 100;
 
     /// <summary>The report without its traffic, and within the limits.</summary>
@@ -25,6 +26,15 @@ internal static class ReportLimits
                 TaskId = Text(task.TaskId, MaxIdChars),
                 Port = task.Port,
                 Problem = Text(task.Problem, MaxTextChars),
+            }),
+        },
+        FailingRoutes =
+        {
+            report.FailingRoutes.Take(MaxFailingTasks).Select(static route => new RouterReport.Types.FailingRoute
+            {
+                ServiceId = Text(route.ServiceId, MaxIdChars),
+                Route = Text(route.Route, MaxRouteChars),
+                Problem = Text(route.Problem, MaxTextChars),
             }),
         },
     };

@@ -17,14 +17,16 @@ public sealed partial class RouterHub
     internal async Task<RouteLogsResponse> CollectAsync(RequestLogQuery query, CancellationToken ct)
     {
         query.Id = Interlocked.Increment(ref _lastQueryId);
-        Dictionary<RouterStream, Task<RequestLogResult>> asked = Measure(streams => streams.All.ToDictionary(s => s, s => s.Ask(query))) ?? [];
+        Dictionary<RouterStream, Task<RequestLogResult>> asked =
+            Measure(streams => streams.All.ToDictionary(s => s, s => s.Ask(query))) ?? [];
         await ((Task)Task.WhenAll(asked.Values)).WaitAsync(LogTimeout, Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
             asked.Keys.ToList().ForEach(stream => stream.Forget(query));
         }
 
-        var results = asked.Where(static a => a.Value.IsCompletedSuccessfully).ToDictionary(static a => a.Key.NodeId, static a => a.Value.Result);
+        var results =
+            asked.Where(static a => a.Value.IsCompletedSuccessfully).ToDictionary(static a => a.Key.NodeId, static a => a.Value.Result);
         Node[] routers = store.Read(static view =>
         {
             RoutingSettings settings = StoredSettings.Of(view);

@@ -15,4 +15,8 @@ public static class RouterLabel
     /// <summary>Whether a node may get routes and private keys.</summary>
     public static bool IsAllowed(Node node, RoutingSettings settings) =>
         node.Role == NodeRole.Manager || settings.RouterNodeIds.Contains(node.Id);
+
+    /// <summary>Whether any of the settings needs <see cref="Feature.RouterSettings"/>.</summary>
+    public static bool UsesLaterSettings(RoutingSettings settings) =>
+        settings.RedirectsToHttps || settings.ExposesByDefault || settings.Middlewares.Count > 0 || settings.AcmeDns is not null;
 }

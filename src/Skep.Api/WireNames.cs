@@ -28,6 +28,10 @@ public static class WireNames
         {
             text.Append("LOG_STREAM_");
         }
+        else if (typeof(T) == typeof(V1.EncryptionPhase))
+        {
+            text.Append("ENCRYPTION_PHASE_");
+        }
         for (int i = 0; i < name.Length; i++)
         {
             if (i > 0 && char.IsAsciiLetterUpper(name[i]))

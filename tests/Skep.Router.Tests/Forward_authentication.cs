@@ -47,11 +47,16 @@ public sealed class Forward_authentication
     {
         await using RouterFixture router = await RouterFixture.WithTaskAsync(Guarded("http://auth/verify", Reach.Service));
 
-        Assert.Equal(500, (await router.GetAsync("/", Site, "Cookie: ok")).Status);
+        Task<RawResponse> held = router.GetAsync("/", Site, "Cookie: ok");
+        await router.Clock.UntilTimersAsync(RouterLimits.HoldTimeout);
+        router.Clock.Advance(RouterLimits.HoldTimeout);
+        Assert.Equal(500, (await held).Status);
         Assert.Contains("authentication server auth fails", Assert.Single(router.Router.TakeReport().FailingRoutes).Problem);
 
+        held = router.GetAsync("/", Site, "Cookie: ok");
+        await router.Clock.UntilTimersAsync(RouterLimits.HoldTimeout, count: 2);
         await router.AddAuthServerAsync(VerifyAsync);
-        Assert.Equal(200, (await router.GetAsync("/", Site, "Cookie: ok")).Status);
+        Assert.Equal(200, (await held).Status);
         Assert.Empty(router.Router.TakeReport().FailingRoutes);
     }
 

@@ -32,21 +32,21 @@ internal static class TaskConnector
     /// <param name="verifiesServer">False for a task: the router reaches it by its ID, and its certificate is usually self-signed.</param>
     public static SocketsHttpHandler CreatePool(Func<DnsEndPoint, CancellationToken, ValueTask<Stream>> connect, bool verifiesServer) =>
         new()
-    {
-        ConnectCallback = async (context, ct) => await connect(context.DnsEndPoint, ct) is var stream
-            && context.InitialRequestMessage is { Version.Major: 1, RequestUri.Scheme: "http" } ? new TaskStream(stream) : stream,
-        SslOptions = verifiesServer ? new() { CertificateChainPolicy = WithoutDownloads() } : Unverified(),
-        UseProxy = false,
-        UseCookies = false,
-        AllowAutoRedirect = false,
-        AutomaticDecompression = DecompressionMethods.None,
-        ActivityHeadersPropagator = null,
-        EnableMultipleHttp2Connections = true,
-        PooledConnectionIdleTimeout = RouterLimits.TaskIdleTimeout,
-        MaxResponseDrainSize = 0,
-        RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-        ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-    };
+        {
+            ConnectCallback = async (context, ct) => await connect(context.DnsEndPoint, ct) is var stream
+                && context.InitialRequestMessage is { Version.Major: 1, RequestUri.Scheme: "http" } ? new TaskStream(stream) : stream,
+            SslOptions = verifiesServer ? new() { CertificateChainPolicy = WithoutDownloads() } : Unverified(),
+            UseProxy = false,
+            UseCookies = false,
+            AllowAutoRedirect = false,
+            AutomaticDecompression = DecompressionMethods.None,
+            ActivityHeadersPropagator = null,
+            EnableMultipleHttp2Connections = true,
+            PooledConnectionIdleTimeout = RouterLimits.TaskIdleTimeout,
+            MaxResponseDrainSize = 0,
+            RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+            ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+        };
 
     /// <exception cref="TaskUnreachableException">It failed or timed out.</exception>
     public static async ValueTask<Stream> ConnectAsync(RouterOptions options, RouteTaskEntry task, int port, CancellationToken ct)

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Primitives;
+using Microsoft.AspNetCore.WebUtilities;
 using Skep.Router.Requests;
 using Skep.V1;
 using Kind = Skep.V1.RouteCondition.Types.Kind;
@@ -9,7 +8,7 @@ namespace Skep.Router.Matching;
 
 /// <summary>Whether a request matches what a rule says besides its host and path.</summary>
 /// <param name="path">One reading of the request's path, in the form of <see cref="RequestTarget.Decode"/>.</param>
-/// <param name="isLenient">Whether to ignore the path's capitalization and a trailing slash.</param>
+/// <param name="isLenient">Whether to read the path and the query as the most tolerant servers do.</param>
 internal delegate bool Condition(Exchange exchange, string path, bool isLenient);
 
 internal static class Conditions
@@ -32,9 +31,9 @@ internal static class Conditions
             Kind.PathRegex => OfPath(LinearRegex.Compile(value), LinearRegex.Compile(value, RegexOptions.IgnoreCase)),
             Kind.Method => (exchange, _, _) => string.Equals(exchange.Http.Request.Method, value, StringComparison.OrdinalIgnoreCase),
             Kind.Header => (exchange, _, _) => exchange.Http.Request.Headers[name].Contains(value),
-            Kind.HeaderRegex => OfValues(request => request.Headers[name], LinearRegex.Compile(value)),
-            Kind.Query => (exchange, _, _) => exchange.Http.Request.Query[name].Contains(value),
-            Kind.QueryRegex => OfValues(request => request.Query[name], LinearRegex.Compile(value)),
+            Kind.HeaderRegex => OfHeader(name, LinearRegex.Compile(value)),
+            Kind.Query => OfQuery(name, given => given == value),
+            Kind.QueryRegex => OfQuery(name, LinearRegex.Compile(value).IsMatch),
             Kind.ClientIp => OfClient(Networks.Parse([value])),
             _ => throw new FormatException("this router does not know a part of its rule; upgrade swarmd on this node"),
         };
@@ -65,8 +64,23 @@ internal static class Conditions
     private static Condition OfPath(Regex strict, Regex lenient) => (_, path, isLenient) =>
         strict.IsMatch(path) || (isLenient && (lenient.IsMatch(path) || (path is [_, .., '/'] && lenient.IsMatch(path.AsSpan(..^1)))));
 
-    private static Condition OfValues(Func<HttpRequest, StringValues> values, Regex pattern) =>
-        (exchange, _, _) => values(exchange.Http.Request).Any(value => pattern.IsMatch(value ?? ""));
+    private static Condition OfHeader(string name, Regex pattern) =>
+        (exchange, _, _) => exchange.Http.Request.Headers[name].Any(value => pattern.IsMatch(value ?? ""));
+
+    // Some servers ignore the capitalization of names, and some read a semicolon as a separator.
+    private static Condition OfQuery(string name, Func<string, bool> isWanted) => (exchange, _, isLenient) =>
+    {
+        string query = exchange.Target.Query;
+        StringComparison comparison = isLenient ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+        foreach (QueryStringEnumerable.EncodedNameValuePair pair in new QueryStringEnumerable(isLenient ? query.Replace(';', '&') : query))
+        {
+            if (pair.DecodeName().Span.Equals(name, comparison) && isWanted(pair.DecodeValue().ToString()))
+            {
+                return true;
+            }
+        }
+        return false;
+    };
 
     private static Condition OfClient(Networks networks) => (exchange, _, _) => networks.Contain(exchange.Client.Ip);
 }

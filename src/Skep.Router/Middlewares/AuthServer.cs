@@ -18,7 +18,7 @@ internal sealed class AuthServer(Uri address, BackendPool? tasks, HttpMessageInv
         {
             return await outside!.SendAsync(create(), ct);
         }
-        Backend? first = tasks.Choose(avoided: null);
+        Backend? first = await ChooseAsync(tasks, ct);
         try
         {
             return await SendAsync(first, create(), ct);
@@ -26,6 +26,24 @@ internal sealed class AuthServer(Uri address, BackendPool? tasks, HttpMessageInv
         catch (HttpRequestException)
         {
             return await SendAsync(tasks.Choose(first), create(), ct);
+        }
+    }
+
+    // As for a route's own tasks, the wait covers the restart of a single replica.
+    private async ValueTask<Backend?> ChooseAsync(BackendPool pool, CancellationToken ct)
+    {
+        long start = time.GetTimestamp();
+        while (true)
+        {
+            Task changed = pool.Service.Changed;
+            Backend? backend = pool.Choose(avoided: null);
+            TimeSpan remaining = RouterLimits.HoldTimeout - time.GetElapsedTime(start);
+            if (backend is not null || remaining <= TimeSpan.Zero)
+            {
+                return backend;
+            }
+            await changed.WaitAsync(remaining, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ct.ThrowIfCancellationRequested();
         }
     }
 

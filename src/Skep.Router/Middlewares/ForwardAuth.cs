@@ -64,7 +64,7 @@ internal sealed class ForwardAuth(HttpMiddleware.Types.ForwardAuth spec, AuthSer
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or InvalidOperationException)
         {
-            string reason = timeout.IsCancellationRequested ? "it did not respond in time" : e.GetBaseException().Message;
+            string reason = e is OperationCanceledException ? "it did not respond in time" : e.GetBaseException().Message;
             _failedAt = time.GetTimestamp();
             _failure = $"its authentication server {server.Address.Authority} fails: {HeaderText.Printable(reason)}";
             log.AuthFailed(server.Address.Authority, HeaderText.Printable(reason));

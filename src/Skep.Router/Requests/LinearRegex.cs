@@ -21,7 +21,7 @@ internal static partial class LinearRegex
         try
         {
             return Shared.GetOrAdd(
-                (pattern.Replace("(?P<", "(?<"), options | RegexOptions.NonBacktracking | RegexOptions.CultureInvariant),
+                (FromGo(pattern), options | RegexOptions.NonBacktracking | RegexOptions.CultureInvariant),
                 static key => new Regex(key.Pattern, key.Options));
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
@@ -36,6 +36,13 @@ internal static partial class LinearRegex
         match => Reference().Replace(
             replacement, reference => reference.Value == "$$" ? "$" : match.Groups[reference.Groups["name"].Value].Value),
         MaxReplacements);
+
+    // Unlike Go's, .NET's $ also matches before a final newline, which a client can add.
+    private static string FromGo(string pattern) =>
+        EndOrEscape().Replace(pattern.Replace("(?P<", "(?<"), static match => match.Value == "$" ? @"\z" : match.Value);
+
+    [GeneratedRegex(@"\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\$")]
+    private static partial Regex EndOrEscape();
 
     [GeneratedRegex(@"\$(?:\$|\{(?<name>[A-Za-z0-9_]+)\}|(?<name>[A-Za-z0-9_]+))")]
     private static partial Regex Reference();

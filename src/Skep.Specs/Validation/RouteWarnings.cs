@@ -17,8 +17,11 @@ public static class RouteWarnings
     // Another service may define a middleware of any name, and it may be the redirect of a router without a service.
     private static readonly SharedMiddleware Elsewhere = new([new HttpMiddleware { RedirectScheme = new() }], null);
 
-    public static SpecProblem NotServed(string problem) =>
-        new() { Field = Field, Message = $"Skep's routers will not serve a route in Traefik's labels: {problem}" };
+    public static SpecProblem NotServed(string problem)
+    {
+        string origin = problem.Contains(SkepLabels.RouteMiddlewares.Name, StringComparison.Ordinal) ? "" : " in Traefik's labels";
+        return new() { Field = Field, Message = $"Skep's routers will not serve a route{origin}: {problem}" };
+    }
 
     internal static IEnumerable<SpecProblem> Of(ServiceSpec spec)
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Grpc.Core;
@@ -27,10 +28,14 @@ internal static class CommandFactory
     public static string[] Given(ParseResult flags, Argument<string[]> words, int min, int max, string usage)
     {
         string[] given = flags.GetValue(words) ?? [];
-        Command command = flags.CommandResult.Command;
+        string name = flags.CommandResult.Command.Name;
+        for (var group = flags.CommandResult.Parent as CommandResult; group?.Parent is not null; group = group.Parent as CommandResult)
+        {
+            name = $"{group.Command.Name} {name}";
+        }
         return given.Length >= min && given.Length <= max
             ? given
-            : throw new UserException($"expected: swarmctl {command.Parents.First().Name} {command.Name} {usage}");
+            : throw new UserException($"expected: swarmctl {name} {usage}");
     }
 
     public static Command Make(string name, string description, Func<Session, CancellationToken, Task> run, params Symbol[] parts)

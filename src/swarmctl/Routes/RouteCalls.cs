@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Skep.Api;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Output;
@@ -57,6 +58,7 @@ internal static class RouteCalls
             {
                 return;
             }
+            await CheckManagersAsync(s, wanted, ct);
             try
             {
                 await ResponseAsync(Routes(s).UpdateSettingsAsync(wanted, cancellationToken: ct));
@@ -66,6 +68,16 @@ internal static class RouteCalls
             {
                 // The next read shows whether a leader that failed had made the change.
             }
+        }
+    }
+
+    // A leader of an earlier release would store these settings, and ignore them.
+    private static async Task CheckManagersAsync(Session s, RoutingSettings wanted, CancellationToken ct)
+    {
+        if (RouterLabel.UsesLaterSettings(wanted)
+            && (await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes.FindManagerWithout(Feature.RouterSettings) is not null)
+        {
+            throw new UserException("this setting needs Skep 0.4 or later on all managers: upgrade them (swarmctl cluster upgrade)");
         }
     }
 }

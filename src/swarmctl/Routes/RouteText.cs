@@ -61,6 +61,10 @@ internal static class RouteText
         {
             output.Write($"\n{Table(host.Routes, now)}");
         }
+        if (host.Routes.Any(static row => row.Route is { Middlewares.Count: > 0 } or { Condition: not null }))
+        {
+            output.Write($"\n{Steps(host.Routes.Select(static row => row.Route).OrderByDescending(static route => route.Priority))}");
+        }
         foreach (SiteCertificateStatus status in host.Routes.Select(static r => r.Certificate).OfType<SiteCertificateStatus>()
             .DistinctBy(static c => c.Host))
         {
@@ -115,6 +119,20 @@ internal static class RouteText
         !RouterLabel.IsRouter(node) ? settings.RouterNodeIds.Contains(node.Id) ? "allowed, but swarmd was not started as a router" : ""
         : RouterLabel.IsAllowed(node, settings) ? "allowed"
         : $"not allowed; run `swarmctl node update {node.Id} --allow-router`";
+
+    private static TabText Steps(IEnumerable<HttpRoute> routes)
+    {
+        TabText table = TabText.ForList().Header("Name", "Path", "Priority", "Middlewares");
+        foreach (HttpRoute route in routes)
+        {
+            table.Line(Cells(
+                route.Name,
+                route.Condition is null ? route.Path : $"{route.Path}, with conditions",
+                $"{route.Priority}",
+                string.Join(", ", route.Middlewares.Select(static step => $"{step.KindCase}").DefaultIfEmpty("none"))));
+        }
+        return table;
+    }
 
     private static string Certificate(SiteCertificateStatus? status, DateTimeOffset now)
     {

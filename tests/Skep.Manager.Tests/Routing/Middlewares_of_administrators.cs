@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Skep.Manager.Tests.Endpoints;
 using Skep.Manager.Tests.Stacks;
 
 namespace Skep.Manager.Tests.Routing;
@@ -78,6 +79,17 @@ public sealed class Middlewares_of_administrators
     [InlineData("office", "chain.middlewares=office", "contains itself")]
     public void Are_refused_if_they_would_not_work(string name, string option, string error) =>
         Assert.Contains(error, Assert.Throws<RpcException>(() => _cluster.Define(name, option)).Status.Detail);
+
+    [Fact]
+    public void Make_a_router_of_an_earlier_release_a_problem_if_it_would_ignore_them()
+    {
+        _cluster.Add("web", null, "skep.route=a.test:80");
+        _cluster.Set(static settings => settings.RedirectsToHttps = true);
+
+        _cluster.Store.Change<Docker.Swarmkit.V1.Node>("n1", static n => n.Description.Engine.Labels[Api.SkepMark.EngineLabel] = "0.3.0");
+
+        Assert.Contains("cluster upgrade", _cluster.Explain("a.test").Routers.Single().Problem);
+    }
 
     [Fact]
     public void Include_serving_labels_without_enable_and_a_redirect_to_HTTPS()

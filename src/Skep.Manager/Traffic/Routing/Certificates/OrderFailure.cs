@@ -81,7 +81,7 @@ internal sealed record OrderFailure(string Reason, string Problem)
             {
                 RetryAfter = OrderBackoff.DefaultRateLimit,
             },
-        _ => new("dns", $"the validation by DNS failed ({e.Message}): check its settings, then run `swarmctl route renew {host}`"),
+        _ => new("dns", $"the validation by DNS failed ({e.Message}): check its settings, then `swarmctl route renew '{host}'`"),
     };
 
     /// <summary>The authority did something that ends the order.</summary>

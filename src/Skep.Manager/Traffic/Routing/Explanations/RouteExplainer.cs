@@ -157,7 +157,8 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
         IEnumerable<string> ofLabels =
             from service in visible
             where host.Length > 0 && service.Spec.Annotations.Labels.Values.Any(v => v.Contains(host, StringComparison.OrdinalIgnoreCase))
-            from problem in facts.Index.RoutesOf(service.Id).Problems
+            let declared = facts.Index.RoutesOf(service.Id)
+            from problem in declared is { Routes: [], Problems: [] } ? ["its labels lack traefik.enable=true"] : declared.Problems
             select $"service {service.Spec.Annotations.Name}: {problem}";
         return ofLabels.Append(
             $"no service{(scope.AllowsAll ? "" : " that you can see")} has a route for {name}"

@@ -20,6 +20,11 @@ internal sealed record RouterFacts(Node Node, bool IsAllowed, RouterReport? Repo
     /// <summary>Whether the traffic between nodes is encrypted.</summary>
     public bool MustEncrypt { get; init; }
 
+    public bool IsIsolated => MustEncrypt && DataPathLabels.EndpointOf(Node) is null;
+
+    /// <summary>Whether routes or settings ask for something that its release does not know, and does not refuse.</summary>
+    public bool IgnoresSettings { get; init; }
+
     /// <summary>What is wrong with it, and the fix; null if nothing is.</summary>
     public string? Problem => this switch
     {
@@ -28,8 +33,10 @@ internal sealed record RouterFacts(Node Node, bool IsAllowed, RouterReport? Repo
         { Report: null } => "it is not connected to the leader; if it runs, it serves its last known routes: check its log",
         { MustEncrypt: true } when !Node.Supports(Feature.TrafficEncryption) =>
             "it gets no routes, because traffic is encrypted and its release cannot do that: run swarmctl cluster upgrade",
-        { MustEncrypt: true } when DataPathLabels.EndpointOf(Node) is null =>
+        { IsIsolated: true } =>
             $"it reaches only its own node's tasks, because traffic is encrypted and it has no data path: see swarmctl node why {Name}",
+        { IgnoresSettings: true } =>
+            "its release lacks the redirect to HTTPS, conditions in rules, sticky sessions and timeouts: run swarmctl cluster upgrade",
         { Report.Problems.Count: > 0 } => string.Join("; ", Report.Problems),
         _ => null,
     };
@@ -159,7 +166,7 @@ internal sealed class RouteFacts(
         && ServingTasksOf(service.Id).Any(t => Nodes.GetValueOrDefault(t.NodeId)?.Status?.State == NodeStatus.Types.State.Ready);
 
     /// <summary>Whether one router reaches none of the serving tasks. Routers that each reach another task serve the route.</summary>
-    public bool FailsAtARouter(Service service, uint port) => Routers.Any(router =>
+    public bool FailsAtARouter(Service service, uint port) => Routers.Where(static r => !r.IsIsolated).Any(router =>
         ServingTasksOf(service.Id).All(task => Failing[(task.Id, port)].Any(failure => failure.RouterId == router.Node.Id)));
 
     private string? WhyAuthenticationFails(Service service, HttpRoute route)
@@ -226,6 +233,10 @@ internal sealed class RouteFacts(
             .FirstOrDefault();
     }
 
+    private bool NeedsRouterSettings() => Index.Settings.RedirectsToHttps
+        || Index.Services.Values.SelectMany(service => DeclaredRoutes.Of(service, Index.Settings))
+            .Any(static declared => declared.Route is { Condition: not null } or { Sticky: not null } or { ResponseTimeout: not null });
+
     private List<RouterFacts> FindRouters()
     {
         RoutingSettings settings = StoredSettings.Of(view);
@@ -235,7 +246,11 @@ internal sealed class RouteFacts(
         [
             .. from node in view.List<Node>().Where(RouterLabel.IsRouter).OrderBy(NodeNames.Of, StringComparer.Ordinal)
                let isAllowed = RouterLabel.IsAllowed(node, settings)
-               select new RouterFacts(node, isAllowed, isAllowed ? reports.GetValueOrDefault(node.Id) : null) { MustEncrypt = mustEncrypt },
+               select new RouterFacts(node, isAllowed, isAllowed ? reports.GetValueOrDefault(node.Id) : null)
+               {
+                   MustEncrypt = mustEncrypt,
+                   IgnoresSettings = !node.Supports(Feature.RouterSettings) && NeedsRouterSettings(),
+               },
         ];
     }
 }

@@ -43,7 +43,8 @@ internal static class RouteProblems
             // The incident of a lost node covers its router, as long as another one serves.
             TimeSpan? delay = LostTasks.IsDown(router.Node) && !isOutage ? null : Delay;
             string summary = isOutage ? "No router is connected, so routes may not be served" : "The router has a problem";
-            string fix = router.Report is null ? router.Problem! : "See swarmctl cluster status";
+            string fix =
+                router.Report is null ? router.Problem! : $"See its details in swarmctl cluster status, and the log of {router.Name}";
             var text = new ProblemText(router.Name, summary, fix, "routes") { Detail = $"router {router.Name}: {router.Problem}" };
             yield return new(ProblemKinds.Router, router.Node.Id, Problem.CriticalIf(isOutage), delay, () => text) { IsReported = true };
         }

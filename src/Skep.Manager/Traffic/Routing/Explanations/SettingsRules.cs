@@ -43,8 +43,7 @@ internal static class SettingsRules
         }
 
         // An earlier release would ignore them.
-        if (wanted is { RedirectsToHttps: true } or { ExposesByDefault: true } or { Middlewares.Count: > 0 } or { AcmeDns: not null }
-            && FinalizedRelease.WhyNot(view, Feature.RouterSettings, "this setting") is { } early)
+        if (RouterLabel.UsesLaterSettings(wanted) && FinalizedRelease.WhyNot(view, Feature.RouterSettings, "this setting") is { } early)
         {
             throw Refusal.Precondition(early);
         }

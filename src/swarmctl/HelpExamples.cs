@@ -57,6 +57,7 @@ internal static class HelpExamples
         ["registry"] = ["swarmctl registry login registry.example --username ci --password-stdin < token.txt"],
         ["port-forward"] = ["swarmctl port-forward web.1 8080:80"],
         ["route"] = ["swarmctl route ls", "swarmctl route renew shop.example.com", "swarmctl route ca > skep-ca.crt"],
+        ["route middleware"] = ["swarmctl route middleware set office ipallowlist.sourcerange=192.0.2.0/24"],
         ["route why"] = ["swarmctl route why shop.example.com", "swarmctl route why https://shop.example.com/cart"],
         ["secret"] = ["swarmctl secret ls", "swarmctl secret rm db-password"],
         ["secret create"] =

@@ -64,8 +64,8 @@ public sealed class Other_objects_of_the_cluster : TestApi
     }
 
     [Fact]
-    public async Task Cannot_rotate_the_root_CA() =>
-        Assert.Equal(501, (await UpdateAsync("/swarm", static spec => spec["CAConfig"]!["ForceRotate"] = 1)).Status);
+    public async Task Rotate_the_root_CA_only_after_a_finalized_upgrade() => Assert.Contains(
+        "finalize-upgrade", $"{(await UpdateAsync("/swarm", static spec => spec["CAConfig"]!["ForceRotate"] = 1)).Json["message"]}");
 
     [Fact]
     public async Task Include_networks_beside_those_of_the_engine_without_the_agents_bridges()

@@ -11,6 +11,7 @@ public sealed class A_rule_with_conditions
     [InlineData("PathRegexp(`^/item/[0-9]+$`)", "/item/12", "A: b", 200)]
     [InlineData("PathRegexp(`^/item/[0-9]+$`)", "/item/x", "A: b", 404)]
     [InlineData("PathRegexp(`^/item/[0-9$]+$`)", "/item/12%0A", "A: b", 404)]
+    [InlineData("!PathRegexp(`^/admin/.*$`)", "/admin/%0Ax", "A: b", 400)]
     [InlineData("Path(`/item/{id:[0-9]{2}}`)", "/item/12", "A: b", 200)]
     [InlineData("Path(`/item/{id:[0-9]{2}}`)", "/item/123", "A: b", 404)]
     [InlineData("HostRegexp(`{name:[a-z]+}.test`)", "/", "A: b", 200)]

@@ -60,6 +60,23 @@ public sealed class Forward_authentication
         Assert.Empty(router.Router.TakeReport().FailingRoutes);
     }
 
+    [Fact]
+    public async Task Waits_for_a_task_of_its_server_that_does_not_listen_yet()
+    {
+        await using RouterFixture router = await RouterFixture.WithTaskAsync(Guarded("http://auth/verify", Reach.Service));
+        TestTask server = await router.AddAuthServerAsync(VerifyAsync);
+        bool isListening = false;
+        router.SetConnector(
+            "auth", async ct => isListening ? await RawClient.OpenAsync(server.Address, ct) : await RouterFixture.Refuse(ct));
+
+        Task<RawResponse> held = router.GetAsync("/", Site, "Cookie: ok");
+        await router.Clock.UntilTimersAsync(RouterLimits.HoldTimeout);
+        isListening = true;
+        router.Clock.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(200, (await held).Status);
+    }
+
     [Theory]
     [InlineData(Reach.Anywhere, 200)]
     [InlineData(Reach.Outside, 500)]

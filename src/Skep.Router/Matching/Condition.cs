@@ -13,6 +13,9 @@ internal delegate bool Condition(Exchange exchange, string path, bool isLenient)
 
 internal static class Conditions
 {
+    // An encoded newline must not take a path out of /admin/.*
+    private const RegexOptions Tolerant = RegexOptions.IgnoreCase | RegexOptions.Singleline;
+
     public static bool Excludes(RouteCondition? spec) => spec is not null && (spec.Kind == Kind.Not || spec.Parts.Any(Excludes));
 
     /// <exception cref="FormatException">The condition cannot be evaluated.</exception>
@@ -28,7 +31,7 @@ internal static class Conditions
             Kind.Host => (exchange, _, _) => IsHost(exchange.Host.Name, value),
             Kind.HostRegex => OfHost(LinearRegex.Compile(value, RegexOptions.IgnoreCase)),
             Kind.Path or Kind.PathPrefix => OfPath(RequestTarget.DecodeConfigured(value), isExact: spec.Kind == Kind.Path),
-            Kind.PathRegex => OfPath(LinearRegex.Compile(value), LinearRegex.Compile(value, RegexOptions.IgnoreCase)),
+            Kind.PathRegex => OfPath(LinearRegex.Compile(value), LinearRegex.Compile(value, Tolerant)),
             Kind.Method => (exchange, _, _) => string.Equals(exchange.Http.Request.Method, value, StringComparison.OrdinalIgnoreCase),
             Kind.Header => (exchange, _, _) => exchange.Http.Request.Headers[name].Contains(value),
             Kind.HeaderRegex => OfHeader(name, LinearRegex.Compile(value)),

@@ -10,7 +10,9 @@ internal sealed class AuthServer(Uri address, BackendPool? tasks, HttpMessageInv
 
     public BackendPool? Tasks => tasks;
 
-    /// <summary>Sends a request, and once more to another task if that fails. It has no side effects.</summary>
+    /// <summary>
+    /// Sends a request, which has no side effects. As for a route's own tasks, it waits through the restart of a replica.
+    /// </summary>
     /// <exception cref="HttpRequestException">The server cannot be reached.</exception>
     public async Task<HttpResponseMessage> SendAsync(Func<HttpRequestMessage> create, CancellationToken ct)
     {
@@ -18,32 +20,28 @@ internal sealed class AuthServer(Uri address, BackendPool? tasks, HttpMessageInv
         {
             return await outside!.SendAsync(create(), ct);
         }
-        Backend? first = await ChooseAsync(tasks, ct);
-        try
-        {
-            return await SendAsync(first, create(), ct);
-        }
-        catch (HttpRequestException)
-        {
-            return await SendAsync(tasks.Choose(first), create(), ct);
-        }
-    }
-
-    // As for a route's own tasks, the wait covers the restart of a single replica.
-    private async ValueTask<Backend?> ChooseAsync(BackendPool pool, CancellationToken ct)
-    {
         long start = time.GetTimestamp();
+        Backend? failed = null;
         while (true)
         {
-            Task changed = pool.Service.Changed;
-            Backend? backend = pool.Choose(avoided: null);
-            TimeSpan remaining = RouterLimits.HoldTimeout - time.GetElapsedTime(start);
-            if (backend is not null || remaining <= TimeSpan.Zero)
-            {
-                return backend;
-            }
-            await changed.WaitAsync(remaining, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();
+            Task changed = tasks.Service.Changed;
+            Backend? backend = tasks.Choose(failed);
+            TimeSpan remaining = RouterLimits.HoldTimeout - time.GetElapsedTime(start);
+            bool isUsable = backend is not null && (failed is null || backend.Health != TaskHealth.Unreachable);
+            if (!isUsable && remaining > TimeSpan.Zero)
+            {
+                await changed.WaitAsync(remaining, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                continue;
+            }
+            try
+            {
+                return await SendAsync(backend, create(), ct);
+            }
+            catch (HttpRequestException e) when (remaining.Ticks > 0 && (failed is null || e.InnerException is TaskUnreachableException))
+            {
+                failed = backend;
+            }
         }
     }
 

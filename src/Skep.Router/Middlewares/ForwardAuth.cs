@@ -82,8 +82,9 @@ internal sealed class ForwardAuth(HttpMiddleware.Types.ForwardAuth spec, AuthSer
         .Where(name => !ForwardedHeaders.IsWritten(name)
             && !exchange.RequestEdits.Exists(edit => !edit.Appends && edit.Name.Equals(name, StringComparison.OrdinalIgnoreCase)));
 
-    private bool IsCredential(string name) =>
-        spec.RequestHeaders.Append("Authorization").Append("Cookie").Contains(name, StringComparer.OrdinalIgnoreCase);
+    // A pattern such as ^X- also covers what the server may need, such as X-Api-Key.
+    private bool IsCredential(string name) => !_identity.Contains(name, StringComparer.OrdinalIgnoreCase)
+        || spec.RequestHeaders.Append("Authorization").Append("Cookie").Contains(name, StringComparer.OrdinalIgnoreCase);
 
     private HttpRequestMessage RequestOf(Exchange exchange)
     {

@@ -47,7 +47,8 @@ internal static class RouteOptions
             guarded.Host == route.Host && guarded.Priority >= route.Priority && entry.AppliesTo(guarded.Host, guarded.Path));
         return route.PathMatch != HttpRoute.Types.PathMatch.Exact
             && middlewares.FirstOrDefault(entry => entry.LiesWithin(route.Host, route.Path) && Outranks(entry))?.Site is { } site
-            ? $"it would get requests for {site.Site} without {SkepLabels.RouteMiddlewares.Name}: give its router priority=1"
+            ? $"it would get requests for {site.Path} without {SkepLabels.RouteMiddlewares.Name}: give its router priority=1, and make "
+                + $"sure that the service has a route for {route.Host}{site.Path}"
             : null;
     }
 

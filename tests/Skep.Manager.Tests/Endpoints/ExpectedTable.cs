@@ -157,6 +157,7 @@ internal static class ExpectedTable
                         Serving = task is { Status.State: TaskState.Running, DesiredState: < TaskState.Shutdown }
                             && node is { Status.State: not NodeStatus.Types.State.Down } && !withdrawn.Contains(task.Id),
                         HostAddress = task.Spec.Generic is null ? "" : node?.Status.Addr ?? "",
+                        IsNodeDown = node is not { Status.State: not NodeStatus.Types.State.Down },
                     },
                 };
             }

@@ -71,7 +71,7 @@ public sealed class What_a_data_path_needs
         });
 
         Assert.Equal(
-            ["2181/tcp", "4242/tcp", "4243/tcp", "4789/udp", "7946/tcp", "7946/udp", "9323/tcp"],
+            ["2181/tcp", "4242/tcp", "4243/tcp", "4244/udp", "4789/udp", "7946/tcp", "7946/udp", "9323/tcp"],
             ports.Keys.Select(static port => $"{port}").Order(StringComparer.Ordinal));
         Assert.Equal("--coordination", ports[new(2181, IsUdp: false)]);
     }

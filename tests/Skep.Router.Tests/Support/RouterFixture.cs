@@ -83,6 +83,8 @@ internal sealed class RouterFixture : IAsyncDisposable
         SetServing(id, true);
     }
 
+    public void SetConnector(string id, Func<CancellationToken, Task<Stream>> connect) => _connectors[id] = connect;
+
     public void SetServing(string id, bool isServing) => Router.Apply(
         [new() { Key = id, RouteTask = new() { TaskId = id, ServiceId = "s1", Name = $"web.{id}", Serving = isServing } }], []);
 

@@ -65,7 +65,7 @@ public sealed class Other_objects_of_the_cluster : TestApi
 
     [Fact]
     public async Task Rotate_the_root_CA_only_after_a_finalized_upgrade() => Assert.Contains(
-        "finalize-upgrade", $"{(await UpdateAsync("/swarm", static spec => spec["CAConfig"]!["ForceRotate"] = 1)).Json["message"]}");
+        "finalize-upgrade", (await UpdateAsync("/swarm", static spec => spec["CAConfig"]!["ForceRotate"] = 1)).Text);
 
     [Fact]
     public async Task Include_networks_beside_those_of_the_engine_without_the_agents_bridges()

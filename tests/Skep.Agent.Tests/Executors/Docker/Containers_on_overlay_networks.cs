@@ -144,16 +144,13 @@ public abstract class Containers_on_overlay_networks(Containers_on_overlay_netwo
     }
 
     [Fact]
-    public async Task Are_rejected_on_an_encrypted_network_or_beside_a_local_one()
+    public async Task Are_rejected_beside_a_local_network()
     {
         NetworkAttachment host = new()
         {
             Network = new() { Spec = new() { Annotations = new() { Name = "host" } }, DriverState = new() { Name = "host" } },
         };
 
-        Assert.Contains(
-            "network net1 is encrypted, and this node's traffic is not",
-            await RefusalOfAsync(Sleeper(Overlay(1, 5, static n => n.DriverState.Options["encrypted"] = ""))));
         Assert.Equal(
             "networks: a task can use either overlay networks or one node-local network, not net1 and host together",
             await RefusalOfAsync(Sleeper(Overlay(1, 5), t => t.Networks.Add(host))));

@@ -31,7 +31,7 @@ public sealed class TaskProbes(int processId, Attachment attachment, TimeProvide
         Task<LookupProbe?> lookup = LookUpAsync(request.Name, ct);
         Task<ConnectProbe[]> connections = Task.WhenAll(addresses.Take(MaxTargets).Select(a => ConnectAsync(a, (int)request.Port, ct)));
         Task<TunnelProbe[]> tunnels = Task.WhenAll(request.NodeIds.Take(MaxTargets)
-            .Select(id => WithTaskMtuAsync(path, TunnelEcho.ProbeAsync(id, transitAddressOf(id), path, request.MaxMtu, time, ct))));
+            .Select(id => TunnelEcho.ProbeAsync(id, transitAddressOf(id), path, request.MaxMtu, time, ct)));
         await Task.WhenAll(lookup, connections, tunnels);
         return new()
         {
@@ -43,24 +43,6 @@ public sealed class TaskProbes(int processId, Attachment attachment, TimeProvide
     }
 
     private static string[] ListListeners() => [.. Listeners.Tcp.Take(MaxListeners).Select(static local => $"{local}")];
-
-    // A running container keeps its MTU when the uplink's is lowered.
-    private async Task<TunnelProbe> WithTaskMtuAsync(DataPath? path, Task<TunnelProbe> probing)
-    {
-        TunnelProbe probe = await probing;
-        probe.Mtu = probe.PassingMtu > 0 && Inside(ReadTaskMtu) is var mtu && mtu > path?.Mtu ? mtu : probe.Mtu;
-        return probe;
-    }
-
-    private uint ReadTaskMtu()
-    {
-        const int ipLevel = 0, mtuOption = 14;
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        socket.Connect(new IPEndPoint(attachment.Network.IPv4.Gateway, DnsPort));
-        Span<byte> mtu = stackalloc byte[sizeof(uint)];
-        socket.GetRawSocketOption(ipLevel, mtuOption, mtu);
-        return BitConverter.ToUInt32(mtu);
-    }
 
     // Docker's containers query the engine, which forwards to the gateway. Podman's query the gateway.
     private async Task<LookupProbe?> LookUpAsync(string name, CancellationToken ct)

@@ -18,9 +18,10 @@ public sealed class Network_why(SharedLan.Fixture shared)
         LanCluster c = await shared.GetAsync();
         await c.CreateNetworkAsync("probed");
         Task<LanTask[]> callee = c.StartEchoAsync("callee", 1, c[2].Only, "--network", "probed");
+        Task<LanTask[]> caller = c.StartEchoAsync("caller", 1, c[1].Only, "--network", "probed");
         await Task.WhenAll(
             callee,
-            c.StartEchoAsync("caller", 1, c[1].Only, "--network", "probed"),
+            caller,
             c.CreateEchoAsync("idle", "--replicas", "0", "--network", "probed"),
             c.CreateEchoAsync("detached", "--replicas", "0"));
 
@@ -40,7 +41,7 @@ public sealed class Network_why(SharedLan.Fixture shared)
         await NamesAPathThatFailsForAnUnknownCauseAsync(c);
         await NamesABlockedTunnelAsync(c);
         await FindsTheMtuOfThePathAsync(c);
-        await NamesALoweredMtuAsync(c);
+        await PassesWithALoweredMtuAsync(c, (await caller)[0], (await callee)[0]);
 
         await c.RemoveAsync("caller", "callee", "idle", "detached");
         await c.Skep.OkAsync("network", "remove", "probed");
@@ -89,13 +90,14 @@ public sealed class Network_why(SharedLan.Fixture shared)
         }
     }
 
-    private static async Task NamesALoweredMtuAsync(LanCluster c)
+    // The running containers keep their MTU, and learn the path's by ICMP.
+    private static async Task PassesWithALoweredMtuAsync(LanCluster c, LanTask caller, LanTask callee)
     {
         await c[1].Machine.RunAsync("ip link set eth0 mtu 1400");
         try
         {
-            await c.NamesProblemAsync(c[1], "kernel", "have MTU 1450, but the uplink allows only 1350", "caller");
-            await FailsAsync(c, "caller", Server, "mtu +MTU too small .* up to 1350 bytes pass, but tasks send up to 1450");
+            await c.UntilPrintsAsync("ok +mtu +packets of 1350 bytes reach node-2", "network", "why", "caller", Server);
+            await caller.Network.TransfersAsync(callee.AddressOn("probed"), EchoServer.Port);
         }
         finally
         {

@@ -5,7 +5,8 @@ namespace Skep.Acceptance.Install;
 /// <summary><c>swarmctl cluster upgrade</c>, on nodes that each have their own binaries.</summary>
 public sealed class Upgrades_of_a_cluster
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
+    // Beside other tests on two cores, each of five nodes may need a minute to fetch the package.
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(8);
 
     [Fact]
     public async Task Upgrade_the_managers_one_by_one_and_then_the_workers_while_tasks_keep_running()

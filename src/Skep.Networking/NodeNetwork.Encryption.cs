@@ -163,7 +163,7 @@ public sealed partial class NodeNetwork
         }
     }
 
-    /// <summary>Runs after the tunnels have changed: removes what they no longer use, and confirms the settings.</summary>
+    /// <summary>Runs after the tunnels have changed: removes what they do not use, and confirms the settings.</summary>
     private async Task<List<NetworkProblem>> FinishEncryptionAsync(EncryptionSettings? settings, bool hasDataPath, SyncReport tunnels)
     {
         if (settings?.Phase is null or EncryptionPhase.Off && hasDataPath && _mayHaveEncryption && tunnels.Errors.Count == 0)

@@ -72,6 +72,18 @@ public sealed class Middlewares_of_administrators
         Assert.Equal("api", routes.Single(static route => route.Problem != "").Name);
     }
 
+    [Fact]
+    public void That_make_the_routes_of_a_service_too_large_close_them_all()
+    {
+        string networks = string.Join(',', Enumerable.Range(0, 1000).Select(static i => $"10.{i / 250}.{i % 250}.0/24"));
+        _cluster.Define("office", $"ipallowlist.sourcerange={networks}");
+        string routes = string.Join(',', Enumerable.Range(0, 100).Select(static i => $"a.test/{i}:80"));
+        _cluster.Add("web", null, $"skep.route={routes}", "skep.route-middlewares=office");
+
+        Assert.All(_cluster.Table().EntryOf("web").Routes, static route => Assert.Contains("the routes exceed", route.Problem));
+        Assert.Contains(_cluster.StatusProblems(), static problem => problem.Contains("the routes exceed"));
+    }
+
     [Theory]
     [InlineData("a b", Office, "invalid middleware name")]
     [InlineData("office", "ipallowlist.sourcerange=10.1", "expected an IP address")]

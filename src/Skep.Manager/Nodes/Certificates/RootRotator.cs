@@ -12,7 +12,7 @@ internal sealed class RootRotator(ClusterStore store, TimeProvider time, ILogger
 
     private const int MaxRenewing = 30;
 
-    // A node that takes longer is asked again, and no longer holds up the others.
+    // A node that takes longer is asked again, and does not hold up the others.
     private static readonly TimeSpan RenewalTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<string, long> _askedAt = [];

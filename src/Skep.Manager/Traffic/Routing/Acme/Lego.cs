@@ -11,6 +11,7 @@ namespace Skep.Manager.Routing.Acme;
 internal static class Lego
 {
     private const string Memory = "/dev/shm";
+    private const string RateLimited = "urn:ietf:params:acme:error:rateLimited";
     private const int KeptLines = 3;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(30);
@@ -19,7 +20,8 @@ internal static class Lego
     /// <param name="request">The certificate signing request, in DER.</param>
     /// <returns>The chain in PEM, unverified.</returns>
     /// <exception cref="FileNotFoundException">lego is not installed.</exception>
-    /// <exception cref="IOException">It failed. The message has none of the credentials.</exception>
+    /// <exception cref="AcmeException">The authority applies a rate limit.</exception>
+    /// <exception cref="IOException">It failed otherwise. The message has none of the credentials.</exception>
     public static async Task<byte[]> ObtainAsync(
         RoutingSettings settings, Dictionary<string, string> credentials, AcmeAccount account, byte[] request, CancellationToken ct)
     {
@@ -89,8 +91,7 @@ internal static class Lego
             await lego.WaitForExitAsync(timeout.Token);
             if (lego.ExitCode != 0)
             {
-                throw new IOException(
-                    $"lego: {Redact(string.Join(' ', last.LastOrDefault(static lines => lines.Length > 0) ?? []), credentials)}");
+                throw ErrorOf(string.Join(' ', last.LastOrDefault(static lines => lines.Length > 0) ?? []), credentials);
             }
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
@@ -101,6 +102,15 @@ internal static class Lego
         {
             lego.Kill(entireProcessTree: true);
         }
+    }
+
+    // lego has one exit code for all failures, and prints the type of the authority's problem (RFC 8555, section 6.7).
+    private static Exception ErrorOf(string output, IEnumerable<string> credentials)
+    {
+        string message = $"lego: {Redact(output, credentials)}";
+        return output.Contains(RateLimited, StringComparison.Ordinal)
+            ? new AcmeException(AcmeFault.RateLimited, message)
+            : new IOException(message);
     }
 
     private static Process Start(ProcessStartInfo start)

@@ -76,11 +76,6 @@ internal sealed record OrderFailure(string Reason, string Problem)
     public static OrderFailure OfLego(Exception e, string host) => e switch
     {
         FileNotFoundException => new("unavailable", e.Message) { IsOutage = true },
-        _ when e.Message.Contains("error:rateLimited", StringComparison.Ordinal) =>
-            new("rate_limited", $"the authority applies a rate limit ({e.Message}): wait for the next attempt")
-            {
-                RetryAfter = OrderBackoff.DefaultRateLimit,
-            },
         _ => new("dns", $"the validation by DNS failed ({e.Message}): check its settings, then `swarmctl route renew '{host}'`"),
     };
 

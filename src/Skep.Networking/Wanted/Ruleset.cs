@@ -15,6 +15,7 @@ internal static class Ruleset
     /// <summary>The chain whose rules depend on the machine's addresses.</summary>
     public const string ReplySourceChain = "udp_reply_source";
 
+    private const string ClampChain = "clamp_mss";
     private const string Bridges = $"\"{Reserved.BridgePrefix}*\"", Transit = $"\"{Reserved.TransitLink}\"";
     private const string OwnLinks = $"\"{Reserved.LinkPrefix}*\"";
 
@@ -92,6 +93,18 @@ internal static class Ruleset
         {
             var f = IPFamily.Of(a.Address);
             return ToHost("udp", f, $"fib saddr oifname {Quoted(a.Link)} dnat {f.Ip} to {f.Host(a.Address)}");
+        })));
+
+    /// <summary>
+    /// Limits the MSS of new TCP connections to what the tunnels carry. A running container keeps its MTU when the uplink's is lowered,
+    /// and nothing tells its peers on other nodes that their larger packets are dropped.
+    /// </summary>
+    public static Chain ClampMss(int mtu) => new(
+        ClampChain,
+        string.Join('\n', IPFamily.Both.Select(f =>
+        {
+            int mss = mtu - (f.IsIPv6 ? 40 : 20) - 20; // the headers of IP and TCP
+            return $"{f.Match} tcp option maxseg size > {mss} tcp option maxseg size set {mss}";
         })));
 
     /// <summary>A link's name as a string of nft. Characters that could end the string match no link instead.</summary>
@@ -254,6 +267,7 @@ internal static class Ruleset
             // Without the VPN's link, the default route would carry the tunnels in plain text.
             $"udp dport @vpn_tunnel_ports oifname != @uplink oifname != {OwnLinks} fib saddr type local drop",
             $"oifname {Transit} tcp flags & syn == syn tcp option maxseg size set rt mtu",
+            $"oifname {Bridges} tcp flags & syn == syn jump {ClampChain}",
 
             // A peer's mark would route the tunnel's own packet into the tunnel again.
             $"oifname {OwnLinks} meta mark set {Marks.Allowed}",

@@ -15,6 +15,7 @@ internal static class TransitPlan
         yield return new Element("uplink", Ruleset.Quoted(path.Uplink));
         yield return new Element("own_tunnel_port", $"{path.Port}");
         yield return new Element("tunnel_ports", $"{path.Port}");
+        yield return Ruleset.ClampMss(path.Mtu);
         yield return Ruleset.ReplySource(view.Host.Addresses
             .Where(static a => !IPAddress.IsLoopback(a.Address) && !a.Address.IsIPv6LinkLocal)
             .Where(static a => !a.Link.StartsWith(Reserved.LinkPrefix, StringComparison.Ordinal))

@@ -90,7 +90,7 @@ public sealed class Network_why(SharedLan.Fixture shared)
         }
     }
 
-    // The running containers keep their MTU, and learn the path's by ICMP.
+    // The running containers keep their MTU, and the other node's uplink keeps its own.
     private static async Task PassesWithALoweredMtuAsync(LanCluster c, LanTask caller, LanTask callee)
     {
         await c[1].Machine.RunAsync("ip link set eth0 mtu 1400");

@@ -13,6 +13,9 @@ internal sealed class PartitionLeaders(StreamsService streams, TimeProvider time
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
+    // By broker: what is left after the batches that this restore has sent.
+    private readonly Dictionary<int, long> _freeBytes = [];
+
     /// <param name="isDone">Whether a response without an error is of use; by default each is.</param>
     /// <returns>A response without an error, or with OffsetOutOfRange.</returns>
     /// <exception cref="TopicDeletedException">The topic does not exist.</exception>
@@ -21,22 +24,22 @@ internal sealed class PartitionLeaders(StreamsService streams, TimeProvider time
         PartitionId partition, CopyRecords request, CancellationToken ct, Func<CopiedRecords, bool>? isDone = null)
     {
         request.Partition = new PartitionKey { Topic = Wire.Bytes(partition.Topic), Index = partition.Index };
+        if (request.Append is not null)
+        {
+            Reserve(streams.Metadata.Find(partition.Topic)?.Partitions[partition.Index].Replicas ?? [], request.Batches.Length);
+        }
+
         for (long started = time.GetTimestamp(); ; await Task.Delay(RetryPause, time, ct))
         {
             ct.ThrowIfCancellationRequested();
             Topic topic = streams.Metadata.Find(partition.Topic) ?? throw new TopicDeletedException();
-            if (request.Append is not null && topic.Partitions[partition.Index].Replicas.FirstOrDefault(IsLow) is not 0 and var full)
-            {
-                throw new IOException($"broker {full} has too little free space; add some, or restore fewer topics");
-            }
-
             CopiedRecords? response = await streams.CopyAsync(topic.Partitions[partition.Index].Leader, request, ct);
             if (response?.Error == KafkaError.OffsetOutOfRange || (response?.Error == 0 && isDone?.Invoke(response) != false))
             {
                 return response;
             }
 
-            string name = $"partition {topic.Name}-{partition.Index}";
+            string name = $"partition {RestoreRules.FinalName(topic.Name)}-{partition.Index}";
             if (response?.Error == KafkaError.InvalidRecord || (response?.Error == KafkaError.StorageError && request.Append is not null))
             {
                 throw new IOException($"{name}: {response.Message}");
@@ -49,8 +52,24 @@ internal sealed class PartitionLeaders(StreamsService streams, TimeProvider time
         }
     }
 
-    // A full disk would stop the writes to all other topics.
-    private bool IsLow(int broker) => streams.Mover.CapacityOf(broker)?.IsLow == true;
+    // A full disk would stop the writes to all other topics. A restore fills it faster than its broker reports.
+    private void Reserve(IEnumerable<int> replicas, long bytes)
+    {
+        foreach (int broker in replicas)
+        {
+            if (streams.Mover.CapacityOf(broker) is not { } reported)
+            {
+                continue;
+            }
+
+            long free = Math.Min(reported.FreeBytes, _freeBytes.GetValueOrDefault(broker, long.MaxValue)) - bytes;
+            _freeBytes[broker] = free;
+            if ((reported with { FreeBytes = free }).WhyNoRestore(broker) is { } reason)
+            {
+                throw new IOException(reason);
+            }
+        }
+    }
 
     private static string ReasonOf(CopiedRecords? response) => response switch
     {

@@ -38,6 +38,10 @@ internal sealed partial class LocalBroker
             {
                 Respond(request.Id, new() { Error = KafkaError.NotLeader });
             }
+            else if (request.Append is not null && WhyNoSpace(batches.Length) is { } reason)
+            {
+                Respond(request.Id, new() { Error = KafkaError.StorageError, Message = reason });
+            }
             else if (request.Append is { } append)
             {
                 replica.AppendRestored(append, batches.ToByteArray(), Now + RestoreCommitTimeout, new RestoreResponse(this, request.Id));
@@ -51,6 +55,13 @@ internal sealed partial class LocalBroker
         {
             NoteError("a request of a backup or restore", e);
         }
+    }
+
+    // The manager's estimate lacks what the journal and other topics have taken since the last report.
+    private string? WhyNoSpace(long bytes)
+    {
+        DiskCapacity disk = _directory.Space.MeasureNow();
+        return (disk with { FreeBytes = disk.FreeBytes - bytes }).WhyNoRestore(Self?.Id ?? 0);
     }
 
     private void Respond(long id, CopiedRecords response)

@@ -10,6 +10,8 @@ internal static class RestoreRules
 {
     public static string StagedName(string name) => CallerPermissions.StagedTopicPrefix + name;
 
+    public static string FinalName(string name) => IsStaged(name) ? name[CallerPermissions.StagedTopicPrefix.Length..] : name;
+
     public static bool IsStaged(string name) => CallerPermissions.IsStaged(StreamsResource.Topic, name);
 
     /// <summary>Changes all topics of the command, or none.</summary>

@@ -10,7 +10,15 @@ internal readonly record struct DiskCapacity(long TotalBytes, long FreeBytes)
     public long MarginBytes => Math.Min(TotalBytes / 4, Math.Clamp(TotalBytes / 20, 128L << 20, 1L << 30));
 
     /// <summary>Whether partition moves to this disk must stop.</summary>
-    public bool IsLow => FreeBytes < Math.Max(TotalBytes / 20, MarginBytes + (MarginBytes / 8));
+    public bool IsLow => FreeBytes < LowBytes;
+
+    private long LowBytes => Math.Max(TotalBytes / 20, MarginBytes + (MarginBytes / 8));
+
+    /// <summary>Why a restore must stop before it leaves this much space; null if it may continue.</summary>
+    public string? WhyNoRestore(int broker) => IsLow
+        ? $"broker {broker} has too little free space: {LowBytes >> 20} of its {TotalBytes >> 20} MiB must stay free for other topics; "
+            + "add space, or restore fewer topics"
+        : null;
 
     /// <summary>Whether ample space is left after adding a replica.</summary>
     public bool HasSpaceFor(long bytes) => FreeBytes - bytes >= Math.Max(TotalBytes / 10, MarginBytes + (MarginBytes / 4));

@@ -80,6 +80,21 @@ public sealed class A_restore_of_topics
     });
 
     [Fact]
+    public void Stops_before_it_fills_a_disk_whose_broker_has_not_reported_yet() => WithRecords(cluster =>
+    {
+        byte[] backup = cluster.BackUp();
+        foreach (SimulatedDisk disk in Enumerable.Range(1, 3).Select(id => cluster[id].Disk))
+        {
+            disk.BallastBytes = disk.Capacity.FreeBytes - disk.Capacity.MarginBytes - (disk.Capacity.MarginBytes / 16);
+        }
+
+        IOException failure = Assert.Throws<IOException>(() => cluster.Restore(backup, new() { Prefix = "copy-" }));
+
+        Assert.Matches($@"^partition copy-{Topic}-0: broker \d has too little free space", failure.Message);
+        Assert.Equal(0, cluster.ClientOf(1).Produce(Topic, Batches.Of("more")).Result().ErrorCode);
+    });
+
+    [Fact]
     public void Is_like_an_unclean_election_in_that_lost_offsets_are_not_used_again() => WithRecords(cluster =>
     {
         ModelPartition partition = cluster.Partitions[0];

@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Security.Cryptography.X509Certificates;
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
+using Grpc.Core;
 using Skep.Api;
+using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 using Swarmctl.Output;
@@ -78,13 +80,31 @@ internal static class ClusterRotateCaCommand
         IList<Node> nodes = (await s.Control.ListNodesAsync(new(), cancellationToken: ct)).Nodes;
         if (present.RootRotation is null)
         {
-            return Waiting(
-                "to trust only the new root", [.. nodes.Where(n => !LostTasks.IsDown(n) && n.Description?.TlsInfo?.TrustRoot != root)]);
+            List<Node> behind = [.. nodes.Where(n => !LostTasks.IsDown(n) && n.Description?.TlsInfo?.TrustRoot != root)];
+            return Waiting("to trust only the new root", behind)
+                ?? (nodes.Any(LostTasks.IsDown) ? null : await DescribeKeysAsync(s, present, ct));
         }
         using var certificate = X509Certificate2.CreateFromPem(root.ToStringUtf8());
         var issuer = ByteString.CopyFrom(certificate.PublicKey.ExportSubjectPublicKeyInfo());
         return Waiting("to get a new certificate", [.. nodes.Where(n => n.Description?.TlsInfo?.CertIssuerPublicKey != issuer)])
             ?? "All nodes have a new certificate";
+    }
+
+    // WireGuard's keys follow the root. A daemon that is stopped meanwhile would lose its peers until it is back.
+    private static async Task<string?> DescribeKeysAsync(Session s, RootCA root, CancellationToken ct)
+    {
+        try
+        {
+            EncryptionStatus status =
+                await new TrafficEncryption.TrafficEncryptionClient(s.Connection.Invoker).ShowAsync(new(), cancellationToken: ct);
+            bool isDue = status.KeysToRotate > 0 || status.Settings?.RootCaDigest != root.CaCertHash;
+            return status is { Settings.Enabled: true, IsComplete: true } && isDue ? "Replacing WireGuard's keys" : null;
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
+        {
+            // The managers are Docker Engines.
+            return null;
+        }
     }
 
     private static string? Waiting(string what, List<Node> nodes)

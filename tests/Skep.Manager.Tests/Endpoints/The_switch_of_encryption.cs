@@ -80,6 +80,26 @@ public sealed class The_switch_of_encryption : IDisposable
         Assert.Empty(Report.Problems());
     }
 
+    [Fact]
+    public void Accepts_the_next_key_of_a_node_only_when_that_node_would_learn_of_it()
+    {
+        Request(new() { Enabled = true });
+        Settle(Ids);
+        Request(new() { RotateKeys = true });
+        Settle([]);
+        string rotating = Facts.Peers.Single(static peer => peer.Value.RetiredKey == peer.Value.PublicKey).Key;
+        string key = Facts.Peers[rotating].PublicKey;
+        _store.Change<Node>(rotating, node => node.Description.Engine.Labels[EncryptionLabels.Offer] = NewOffer());
+
+        SetState(rotating, NodeStatus.Types.State.Unknown);
+        Settle([]);
+        Assert.Equal(key, Facts.Peers[rotating].PublicKey);
+
+        SetState(rotating, NodeStatus.Types.State.Ready);
+        Settle([]);
+        Assert.NotEqual(key, Facts.Peers[rotating].PublicKey);
+    }
+
     [Theory]
     [InlineData("192.0.2.0/24", "overlaps the address")]
     [InlineData("10.1.0.0/16", "overlaps the address pool")]

@@ -88,9 +88,16 @@ internal static class EncryptionSwitch
         List<(string, WireGuardPeer?)> changes = [.. facts.Peers.Keys.Except(nodes).Select(static id => (id, (WireGuardPeer?)null))];
         HashSet<string> keys = [.. facts.Peers.Values.Select(static peer => peer.PublicKey)];
         using IEnumerator<string> free = AddressesOf(subnet).Except(facts.Peers.Values.Select(static peer => peer.Address)).GetEnumerator();
+        bool areAllConnected = !facts.Disconnected.Any();
         foreach (Node node in facts.Members)
         {
             WireGuardPeer? known = facts.Peers.GetValueOrDefault(node.Id);
+
+            // The node keeps using its key until it learns that the next one is accepted. Whoever missed that would be cut off.
+            if (known is not null && IsRotating(known) && !areAllConnected)
+            {
+                continue;
+            }
 
             // A node that claimed another's key would receive its traffic's address, and cut it off.
             if (EncryptionLabels.OfferOf(node) is not { } offer || (offer.PublicKey != known?.PublicKey && !keys.Add(offer.PublicKey)))

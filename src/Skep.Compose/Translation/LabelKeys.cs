@@ -1,4 +1,5 @@
 using Skep.Specs.Labels;
+using Skep.Specs.Routes;
 
 namespace Skep.Compose.Translation;
 
@@ -38,7 +39,8 @@ internal static class LabelKeys
         CronjobLabels.Apply(service);
 
         TraefikPort.Detect(service);
-        bool needsPort = !labels.Any(static label => IsTraefiks(label.Key) && (label.Key.Contains(".loadbalancer.server.", AnyCase)
+        bool needsPort = !ImagePort.IsNeeded(service.Spec.Annotations, service.Spec.Task)
+            && !labels.Any(static label => IsTraefiks(label.Key) && (label.Key.Contains(".loadbalancer.server.", AnyCase)
             || (label.Key.Equals("traefik.enable", AnyCase) && label.Value.Equals("false", AnyCase))));
         if (needsPort && all.Find(static label => IsTraefiks(label.Key) && label.Key.Contains(".routers.", AnyCase)) is { } router)
         {

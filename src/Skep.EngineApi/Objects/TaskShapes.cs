@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.EngineApi.Json;
+using Skep.Specs.Routes;
 using Condition = Docker.Swarmkit.V1.RestartPolicy.Types.RestartCondition;
 using TaskStatus = Docker.Swarmkit.V1.TaskStatus;
 
@@ -70,7 +71,9 @@ internal static class TaskShapes
         .Text("Message", s => s.Message)
         .Text("Err", s => s.Err)
         .Message("ContainerStatus", ContainerStatus, s => s.Container)
-        .Message("PortStatus", new Shape<PortStatus>().List("Ports", CommonShapes.Port, p => p.Ports), s => s.PortStatus, always: true);
+        .Message("PortStatus", new Shape<PortStatus>().List("Ports", CommonShapes.Port, p => p.Ports), PublishedPorts, always: true);
+
+    private static PortStatus PublishedPorts(TaskStatus status) => new() { Ports = { ImagePort.PublishedIn(status.PortStatus) } };
 
     private static readonly Shape<NetworkAttachment> Network = new Shape<NetworkAttachment>()
         .Message("Network", NetworkShapes.OfTask, n => n.Network, always: true)

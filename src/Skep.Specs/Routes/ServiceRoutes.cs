@@ -75,7 +75,18 @@ public sealed record ServiceRoutes(IReadOnlyList<DeclaredRoute> Routes, IReadOnl
                 route.Name = $"{name}#{number}";
             }
         }
-        return new ServiceRoutes(routes, problems);
+        return new ServiceRoutes(routes.ConvertAll(WithoutPlaceholder), problems);
+    }
+
+    private static DeclaredRoute WithoutPlaceholder(DeclaredRoute declared)
+    {
+        if (declared.Route is not { Port: ImagePort.Placeholder } route)
+        {
+            return declared;
+        }
+        bool isValid = route.Problem.Length == 0;
+        (route.Port, route.Problem) = (0, isValid ? ImagePort.Unknown : route.Problem);
+        return declared with { NeedsImagePort = isValid };
     }
 
     // Traefik's default priority is the length of the rule. This route ranks just below the shortest rule for its host and path, so that

@@ -23,6 +23,9 @@ internal sealed class TraefikLabels
 
     public RoutePatterns Patterns { get; } = new();
 
+    /// <summary>The port of routes whose labels name none; null if they must.</summary>
+    public uint? DefaultPort { get; private set; }
+
     /// <summary>What yields no route.</summary>
     public List<string> Problems { get; } = [];
 
@@ -39,10 +42,17 @@ internal sealed class TraefikLabels
         && !keys.Any(static key => key.Equals(Enable, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>The labels of a spec; none unless they are enabled.</summary>
-    public static TraefikLabels Of(ServiceSpec? spec, bool isEnabledByDefault = false) =>
-        IsEnabled(spec) || (isEnabledByDefault && LacksEnable(spec))
-            ? Read([.. spec!.Annotations.Labels.Where(static label => label.Key.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase))])
-            : new();
+    public static TraefikLabels Of(ServiceSpec? spec, bool isEnabledByDefault = false)
+    {
+        if (!IsEnabled(spec) && !(isEnabledByDefault && LacksEnable(spec)))
+        {
+            return new();
+        }
+        TraefikLabels labels =
+            Read([.. spec!.Annotations.Labels.Where(static label => label.Key.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase))]);
+        labels.DefaultPort = ImagePort.IsNeeded(spec.Annotations, spec.Task) ? ImagePort.Placeholder : null;
+        return labels;
+    }
 
     /// <summary>The labels that would define an administrator's middlewares.</summary>
     public static TraefikLabels Of(IEnumerable<NamedMiddleware> middlewares) => Read(

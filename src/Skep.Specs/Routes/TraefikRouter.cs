@@ -126,6 +126,11 @@ internal sealed record TraefikRouter(TraefikRule Rule, HttpRoute Template, bool 
         {
             return;
         }
+        if (named is null && labels is { Services.Count: 0, DefaultPort: { } port })
+        {
+            route.Port = port;
+            return;
+        }
         TraefikSection service = named switch
         {
             { Value: NoService } => throw named.Invalid("the router has no redirect, so it serves nothing; name a service"),
@@ -143,7 +148,7 @@ internal sealed record TraefikRouter(TraefikRule Rule, HttpRoute Template, bool 
             SetBalancerOption(route, option);
         }
         route.Sticky = TraefikStickyCookie.Of(service);
-        route.Port = service["loadbalancer.server.port"]?.AsPort() ?? throw MissingPort(service.Label);
+        route.Port = service["loadbalancer.server.port"]?.AsPort() ?? labels.DefaultPort ?? throw MissingPort(service.Label);
     }
 
     private static void SetBalancerOption(HttpRoute route, TraefikOption option)

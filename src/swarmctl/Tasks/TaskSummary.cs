@@ -40,9 +40,9 @@ internal static class TaskSummary
                 .LineIf("  Pid", container.Pid == 0 ? null : container.Pid.ToString(CultureInfo.InvariantCulture))
                 .LineIf("  ExitCode", status.State > TaskState.Running ? container.ExitCode.ToString(CultureInfo.InvariantCulture) : null);
         }
-        if (status.PortStatus?.Ports is { Count: > 0 })
+        if (TaskPorts.Of(task) is { Length: > 0 } ports)
         {
-            text.Line("Ports\t: " + TaskPorts.Of(task));
+            text.Line("Ports\t: " + ports);
         }
     }
 

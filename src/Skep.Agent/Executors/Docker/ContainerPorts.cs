@@ -3,6 +3,7 @@ using System.Net;
 using Docker.Swarmkit.V1;
 using Skep.Specs.Labels;
 using Skep.Specs.Notations;
+using Skep.Specs.Routes;
 using Engine = Docker.DotNet.Models;
 
 namespace Skep.Agent.Executors.Docker;
@@ -97,7 +98,20 @@ internal static class ContainerPorts
             }
         }
 
+        if (ImagePort.IsNeeded(task.ServiceAnnotations, task.Spec) && OnlyExposedPort(container) is { } exposed)
+        {
+            status.Ports.Add(ImagePort.Report(exposed));
+        }
+
         return status.Ports.Count > 0 ? status : null;
+    }
+
+    // Traefik would take the lowest of several, which may be one that is not meant to be public.
+    private static uint? OnlyExposedPort(Engine.ContainerInspectResponse container)
+    {
+        string[][] tcp = [.. (container.Config?.ExposedPorts?.Keys ?? []).Select(static key => key.Split('/')).Where(
+            static key => key is [_] or [_, "tcp"])];
+        return tcp is [[var only, ..]] && ushort.TryParse(only, CultureInfo.InvariantCulture, out ushort port) ? port : null;
     }
 
     private static IEnumerable<(IPAddress? Address, PortConfig Port)> OfEngine(SwarmTask task) =>

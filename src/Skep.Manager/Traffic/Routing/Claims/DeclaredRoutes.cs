@@ -25,7 +25,10 @@ internal static class DeclaredRoutes
 
     /// <summary>Whether two versions of a service have the same labels in effect.</summary>
     public static bool AreSame(Service? one, Service? other) =>
-        Equals(one?.Spec?.Annotations, other?.Spec?.Annotations) && LabelLevel.Of(one?.SpecVersion) == LabelLevel.Of(other?.SpecVersion);
+        Equals(one?.Spec?.Annotations, other?.Spec?.Annotations) && LabelLevel.Of(one?.SpecVersion) == LabelLevel.Of(other?.SpecVersion)
+        && NeedsImagePort(one) == NeedsImagePort(other);
+
+    private static bool NeedsImagePort(Service? service) => ImagePort.IsNeeded(service?.Spec?.Annotations, service?.Spec?.Task);
 
     private static Parsed Parse(Service? service, RoutingSettings settings)
     {

@@ -20,6 +20,7 @@ internal sealed class RouteIndex
     private readonly Counts<string> _servicesOfHost = new();
     private readonly Counts<string> _hostsBelow = new();
     private readonly SharedMiddlewares _middlewares = new();
+    private readonly ImagePorts _imagePorts = new();
     private readonly AuthServers _authServers;
     private HashSet<string> _changedServices = new(StringComparer.Ordinal);
     private HashSet<string> _changedHosts = new(StringComparer.Ordinal);
@@ -36,6 +37,11 @@ internal sealed class RouteIndex
         foreach (Service service in view.List<Service>())
         {
             SetService(service.Id, service);
+        }
+        bool needsTasks = _services.Values.Any(static service => ImagePort.IsNeeded(service.Spec.Annotations, service.Spec.Task));
+        foreach (SwarmTask task in needsTasks ? view.List<SwarmTask>() : [])
+        {
+            _imagePorts.Set(task, exists: true);
         }
     }
 
@@ -71,6 +77,10 @@ internal sealed class RouteIndex
         var routes = ServiceRoutes.Of(service, Settings, name => _middlewares.Find(name, service, _teams));
         foreach (DeclaredRoute declared in routes.Routes)
         {
+            if (declared.NeedsImagePort && _imagePorts.Of(serviceId) is { } port)
+            {
+                (declared.Route.Port, declared.Route.Problem) = (port, "");
+            }
             _authServers.Resolve(declared.Route, service, _teams, Rules);
         }
         return routes;
@@ -104,6 +114,10 @@ internal sealed class RouteIndex
                 {
                     SetService(service.Id, exists ? service : null);
                 }
+                break;
+            case SwarmTask task:
+                bool hasPortChanged = _imagePorts.Set(task, exists);
+                _changedServices.UnionWith(hasPortChanged ? [task.ServiceId] : []);
                 break;
             case Network network:
                 _authServers.Set(network, exists);

@@ -47,7 +47,10 @@ internal sealed class RouteReview(IStoreView view)
         }
         _index ??= new(view);
         ServiceRoutes routes = _index.RoutesOf(service.Id);
-        return routes.Problems.Concat(routes.Routes.Select(static declared => declared.Route.Problem))
+
+        // The image's port is known only once a task has started.
+        return routes.Problems.Concat(
+            routes.Routes.Where(static d => !d.NeedsImagePort || d.Route.Port > 0).Select(static declared => declared.Route.Problem))
             .Where(static problem => problem.Length > 0).Distinct().Select(RouteWarnings.NotServed);
     }
 

@@ -20,6 +20,7 @@ clean_up() {
   until_true 20 no_tasks || true
   for pid in "${daemons[@]}"; do kill "$pid" 2>/dev/null || true; done
   for pid in "${daemons[@]}"; do wait "$pid" 2>/dev/null || true; done
+  for name in "${!daemons[@]}"; do swarmd stop-traffic -d "$state/$name" >/dev/null 2>&1 || true; done
   rm -rf "$state"
 }
 

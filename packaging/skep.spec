@@ -32,6 +32,9 @@ fi
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
   systemctl disable --now swarmd.service
 fi
+if [ "$1" = 0 ]; then
+  /usr/bin/swarmd stop-traffic >/dev/null 2>&1 || true
+fi
 
 %files
 /usr/bin/*

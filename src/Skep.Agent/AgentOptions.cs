@@ -47,6 +47,9 @@ public sealed class AgentOptions
     /// <summary>Whether the node runs an HTTP router, which needs the endpoint table even without a data path.</summary>
     public bool IsRouter { get; init; }
 
+    /// <inheritdoc cref="NodeNetworkOptions.ServeTraffic"/>
+    public Func<TrafficChanges, Task<string?>> ServeTraffic { get; init; } = static _ => Task.FromResult<string?>(null);
+
     /// <summary>Returns the node's id; needed only with an endpoint table.</summary>
     public Func<string> NodeId { get; init; } = static () => "";
 

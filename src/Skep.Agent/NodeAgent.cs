@@ -79,6 +79,8 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
                         OnLabelsChanged = RefreshDescription,
                         OnProblems = _health.SetNetwork,
                         OnPorts = options.OnPorts,
+                        IsRouter = options.IsRouter,
+                        ServeTraffic = options.ServeTraffic,
                         Time = options.Time,
                     },
                     () => options.IsRouter || File.Exists(options.DataPlaneSocket),

@@ -13,7 +13,7 @@ public sealed class TcpServer : IAsyncDisposable
     private readonly Action<string> _notAccepted;
     private readonly Action<EndPoint?, Exception> _failed;
     private readonly Socket _socket;
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _stopping = new(), _unlistening = new();
     private readonly CancellationToken _stopped;
     private readonly ConcurrentDictionary<Socket, Task> _connections = [];
     private readonly Task _accepting;
@@ -43,7 +43,8 @@ public sealed class TcpServer : IAsyncDisposable
         (_serve, _notAccepted, _failed, _socket) = (serve, notAccepted, failed, listening);
         Endpoint = (IPEndPoint)_socket.LocalEndPoint!;
         _stopped = _stopping.Token;
-        _accepting = Task.Run(() => AcceptAsync(maxConnections, _stopped));
+        CancellationToken unlistened = _unlistening.Token;
+        _accepting = Task.Run(() => AcceptAsync(maxConnections, unlistened));
     }
 
     /// <summary>The bound address.</summary>
@@ -52,18 +53,32 @@ public sealed class TcpServer : IAsyncDisposable
     /// <summary>Serves a connection that has arrived in another way, such as a Unix socket. It is closed like the others.</summary>
     public Task AdoptAsync(Socket socket, Func<Socket, CancellationToken, Task> serve) => ServeAsync(socket, serve, _stopped);
 
+    /// <summary>Closes the listening socket, which another process may share, and waits until the open connections have ended.</summary>
+    public async Task DrainAsync(CancellationToken ct)
+    {
+        await StopListeningAsync();
+        await Task.WhenAll(_connections.Values).WaitAsync(ct);
+    }
+
     /// <inheritdoc />
     public async ValueTask DisposeAsync()
     {
+        await StopListeningAsync();
         await _stopping.CancelAsync();
-        _socket.Dispose();
-        await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach ((Socket socket, Task serving) in _connections)
         {
             socket.Dispose();
             await serving;
         }
         _stopping.Dispose();
+        _unlistening.Dispose();
+    }
+
+    private async Task StopListeningAsync()
+    {
+        await _unlistening.CancelAsync();
+        await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _socket.Dispose();
     }
 
     private async Task AcceptAsync(int maxConnections, CancellationToken ct)
@@ -75,7 +90,7 @@ public sealed class TcpServer : IAsyncDisposable
                 Socket client = await _socket.AcceptAsync(ct);
                 if (_connections.Count < maxConnections)
                 {
-                    _ = ServeAsync(client, ServeAcceptedAsync, ct);
+                    _ = ServeAsync(client, ServeAcceptedAsync, _stopped);
                     continue;
                 }
                 _notAccepted($"the limit of {maxConnections} connections is reached");

@@ -36,7 +36,4 @@ internal static partial class NetworkLog
 
     [LoggerMessage(7411, LogLevel.Warning, "Cannot list the network links, so those of an earlier data path are not removed: {Reason}")]
     public static partial void LinksUnknown(ILogger logger, string reason);
-
-    [LoggerMessage(8750, LogLevel.Error, "The router failed to apply a change of the endpoint table")]
-    public static partial void RoutesNotApplied(ILogger logger, Exception exception);
 }

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Skep.Networking.Encryption;
@@ -31,7 +30,7 @@ public sealed partial class NodeNetwork
     private IReadOnlyList<NetworkProblem> _problems = [];
     private NetworkProblem[] _deadTunnels = [];
     private HashSet<string> _readyTunnels = [];
-    private bool _checkLinks, _havePortsChanged, _isDnsStarted;
+    private bool _checkLinks, _havePortsChanged;
     private long _repairs, _changedAt;
 
     /// <summary>Starts applying. Add and serve the tasks from before a restart first, so that their rules are not removed.</summary>
@@ -54,7 +53,6 @@ public sealed partial class NodeNetwork
         await _stopping.CancelAsync();
         await (_loop ?? Task.CompletedTask);
         _nextPass.TrySetCanceled();
-        await _dns.DisposeAsync();
         await _relays.DisposeAsync();
         _stopping.Dispose();
     }
@@ -130,6 +128,7 @@ public sealed partial class NodeNetwork
     private TimeSpan Pause(TimeSpan untilVerify) =>
         (_problems.Count > 0 || NeedsListeners()) && _options.Time.GetElapsedTime(_changedAt) < SettleTime ? SettlePeriod
         : _kernel.IsClean && _problems.Count == 0 && _state.View.LocalTasks.Count == 0 && Phase == EncryptionPhase.Off
+            && !_options.IsRouter
             ? Timeout.InfiniteTimeSpan
         : TimeSpan.FromTicks(Math.Max(untilVerify.Ticks, SettlePeriod.Ticks));
 
@@ -137,22 +136,18 @@ public sealed partial class NodeNetwork
     {
         TaskCompletionSource pass;
         bool checkLinks;
+        TrafficChanges traffic;
         lock (_gate)
         {
+            traffic = TakeTrafficChanges();
             (pass, _nextPass) = (_nextPass, new(TaskCreationOptions.RunContinuationsAsynchronously));
             (_currentPass, checkLinks, _checkLinks) = (pass.Task, _checkLinks, false);
         }
         try
         {
-            Publish(await SyncAsync(checkLinks, verify));
-        }
-        catch (Exception e)
-        {
-            // The changes of this pass are lost, so the next one starts from what the kernel has.
-            _kernel.Reset();
-            _ = Locked(() => _isEncryptionDue = true);
-            NetworkLog.Failed(_logger, e);
-            Publish([new(NetworkProblemKind.Kernel, $"cannot update the node's networking: {e.Message}")]);
+            List<NetworkProblem> problems = await TrySyncAsync(checkLinks, verify);
+            problems.AddRange(await ServeTrafficAsync(traffic, problems));
+            Publish(problems);
         }
         finally
         {
@@ -161,6 +156,22 @@ public sealed partial class NodeNetwork
                 _currentPass = null;
             }
             pass.SetResult();
+        }
+    }
+
+    private async Task<List<NetworkProblem>> TrySyncAsync(bool checkLinks, bool verify)
+    {
+        try
+        {
+            return await SyncAsync(checkLinks, verify);
+        }
+        catch (Exception e)
+        {
+            // The changes of this pass are lost, so the next one starts from what the kernel has.
+            _kernel.Reset();
+            _ = Locked(() => _isEncryptionDue = true);
+            NetworkLog.Failed(_logger, e);
+            return [new(NetworkProblemKind.Kernel, $"cannot update the node's networking: {e.Message}")];
         }
     }
 
@@ -200,7 +211,7 @@ public sealed partial class NodeNetwork
 
         // Only this loop changes the objects, so it reads them without the lock.
         Claims wanted = _state.Objects;
-        List<NetworkProblem> problems = [.. wanted.Contains(new Demand(IPv6: false)) ? StartDns() : []];
+        List<NetworkProblem> problems = [];
         SyncReport report = await _kernel.ApplyAsync(wanted, changes, host, checkLinks, verify);
         report.Repairs.ForEach(what => NetworkLog.Repaired(_logger, what));
         problems.AddRange(await FinishEncryptionAsync(settings, hasDataPath, report));
@@ -217,24 +228,6 @@ public sealed partial class NodeNetwork
             problems.AddRange(TasksWithoutDataPath());
         }
         return problems;
-    }
-
-    private NetworkProblem[] StartDns()
-    {
-        try
-        {
-            if (!_isDnsStarted)
-            {
-                _dns.Start();
-                _isDnsStarted = true;
-            }
-            return [];
-        }
-        catch (SocketException e)
-        {
-            return [new(
-                NetworkProblemKind.Dns, $"the DNS server cannot listen on {Reserved.Dns}: {e.Message}; free port {Reserved.DnsPort}")];
-        }
     }
 
     // What the kernel accepts, but cannot make work.

@@ -1,7 +1,6 @@
 using System.Net;
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
-using Skep.Networking.Dns;
 using Skep.Networking.Encryption;
 using Skep.Networking.Kernel;
 using Skep.Networking.Model;
@@ -32,7 +31,6 @@ public sealed partial class NodeNetwork : IAsyncDisposable
     private readonly KernelSync _kernel;
     private readonly PortRelays _relays;
     private readonly PublishedPorts _ports;
-    private readonly DnsService _dns;
 
     // Tasks that cost the loop nothing. They move to the state when they become the target of a route.
     private readonly Dictionary<string, LocalTask> _plainTasks = [];
@@ -49,7 +47,6 @@ public sealed partial class NodeNetwork : IAsyncDisposable
         _addresses = new(Path.Combine(options.Directory, "task-addresses"), logger);
         _relays = new(new RelayLimits(), options.Time, logger);
         _ports = new(_state, _relays, options.OwnPorts);
-        _dns = new(Reserved.Dns, options.Time, logger);
         _encryptionFiles = new(options.Directory, nodeId, logger);
         _peerChecks = new(PeerChecks.RespondsAsync, options.Time);
         _wireGuard = new(options.WireGuardPort, _encryptionFiles, _peerChecks, options.Time, logger);
@@ -67,8 +64,8 @@ public sealed partial class NodeNetwork : IAsyncDisposable
         });
     }
 
-    public NetworkStatistics Statistics => Locked(
-        () => new NetworkStatistics(_table.Version?.Index ?? 0, _table.Count, _repairs, _problems, _dns.Statistics));
+    public NetworkStatistics Statistics =>
+        Locked(() => new NetworkStatistics(_table.Version?.Index ?? 0, _table.Count, _repairs, _problems));
 
     /// <summary>Removes Skep's links, routes and firewall rules from the machine.</summary>
     /// <exception cref="IOException">A request or command failed.</exception>
@@ -162,7 +159,7 @@ public sealed partial class NodeNetwork : IAsyncDisposable
             {
                 _ports.Release(local, mayListen: task.Status?.State >= TaskState.Starting);
                 SetTask(task.Id, local);
-                _dns.PutClient(task);
+                PutDnsClient(task);
             });
         }
     }
@@ -237,11 +234,11 @@ public sealed partial class NodeNetwork : IAsyncDisposable
         _state.SetTask(taskId, task);
         foreach (EndpointEntry entry in _state.View.EntriesOfTask.Of(taskId))
         {
-            PutName(entry);
+            ChangeEntry(null, entry);
         }
         if (task is null)
         {
-            _dns.RemoveClient(taskId);
+            _trafficItems.Add(new() { Kind = TrafficItem.Types.Kind.DnsClient, Key = taskId });
         }
     }
 
@@ -259,20 +256,9 @@ public sealed partial class NodeNetwork : IAsyncDisposable
                 SetTask(id, routed);
             }
             _havePortsChanged |= (before ?? after) is { Port: not null } or { PortNode: not null } or { Node: not null };
-            if (after is null)
-            {
-                _dns.Remove(before!);
-            }
-            else
-            {
-                PutName(after);
-            }
+            ChangeEntry(before, after);
         }
-        NotifyRouteWatches(changes);
     }
-
-    private void PutName(EndpointEntry entry) => _dns.Put(
-        entry.Task is { Serving: true } task && !_state.View.IsServing(task) ? new(entry) { Task = { Serving = false } } : entry);
 
     private void Load()
     {
@@ -317,8 +303,8 @@ public sealed partial class NodeNetwork : IAsyncDisposable
             ?? (view.Path is null ? "this node has no data path; `swarmctl node inspect` shows why"
             : _table.Version is null || !task.Attachments.All(a => IsKnown(a.Network))
                 ? _outdated ?? "waiting for the endpoint table from the managers"
-            : !_isDnsStarted || !_readyTunnels.IsSupersetOf(tunnels) ? problem ?? "waiting for the network's bridge"
-            : null);
+            : !_readyTunnels.IsSupersetOf(tunnels) ? problem ?? "waiting for the network's bridge"
+            : WhyNoTraffic(task));
     }
 
     private string? WhyNotEncrypted(LocalTask task)

@@ -1,10 +1,9 @@
-using Skep.Networking.Dns;
 using Skep.Networking.Model;
 using Skep.V1;
 
 namespace Skep.Networking;
 
-/// <summary>What a node's networking needs from its agent. The callbacks must not block.</summary>
+/// <summary>What a node's networking needs from its agent. The callbacks must not block a thread.</summary>
 public sealed record NodeNetworkOptions
 {
     /// <summary>The agent's directory, in which the endpoint table is saved.</summary>
@@ -30,6 +29,14 @@ public sealed record NodeNetworkOptions
     /// <summary>Receives all ports of the endpoint table whenever they change, once there is a table.</summary>
     public Action<IReadOnlyList<EdgePort>>? OnPorts { get; init; }
 
+    /// <summary>Whether the node runs an HTTP router.</summary>
+    public bool IsRouter { get; init; }
+
+    /// <summary>
+    /// Ends each pass, once the kernel has its changes. It returns, within a few seconds, why the changes are not served; or null.
+    /// </summary>
+    public Func<TrafficChanges, Task<string?>> ServeTraffic { get; init; } = static _ => Task.FromResult<string?>(null);
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 }
 
@@ -38,5 +45,4 @@ public sealed record EdgePort(PortEntry Port, IReadOnlyList<(NodeEntry Node, uin
 
 /// <summary>The state of a node's networking, for its metrics.</summary>
 /// <param name="Repairs">How often something else had changed the kernel's state, which was then restored.</param>
-public sealed record NetworkStatistics(
-    ulong TableIndex, int TableEntries, long Repairs, IReadOnlyList<NetworkProblem> Problems, DnsStatistics Dns);
+public sealed record NetworkStatistics(ulong TableIndex, int TableEntries, long Repairs, IReadOnlyList<NetworkProblem> Problems);

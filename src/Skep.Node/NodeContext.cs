@@ -4,6 +4,7 @@ using Skep.Identity;
 using Skep.Identity.Files;
 using Skep.Identity.Keys;
 using Skep.Node.EngineSockets;
+using Skep.Node.Traffic;
 
 namespace Skep.Node;
 
@@ -16,6 +17,9 @@ internal sealed record NodeContext(
 
     /// <summary>The running agent; set only for the services that start after it.</summary>
     public NodeAgent? Agent { get; init; }
+
+    /// <summary>The process that has the router; set like <see cref="Agent"/>.</summary>
+    public TrafficProcess? Traffic { get; init; }
 
     public ILogger<T> Logger<T>() => Logs.CreateLogger<T>();
 }

@@ -128,9 +128,10 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             : null;
         using IDisposable? otlp = options.OtlpEndpoint is { } endpoint ? OtlpExport.Start(endpoint, source.Current.NodeId, logs) : null;
         await using var agent = new AgentHost(node, () => manager.AddressFromHere, manager.RenewExpiredCertificate);
-        agent.Start();
+        await agent.StartAsync(ct);
         await using var services = new NodeServiceHost();
-        await services.StartAsync(NodeServices.CreateOnNode(node with { Agent = agent.Agent }), agent.NewManagerConnector, ct);
+        NodeContext withAgent = node with { Agent = agent.Agent, Traffic = agent.Traffic };
+        await services.StartAsync(NodeServices.CreateOnNode(withAgent), agent.NewManagerConnector, ct);
         ReadyNotice.Send($"node {source.Current.NodeId} of cluster {source.Current.ClusterId}");
         await using var health = HealthWatch.Start(
             options,

@@ -100,4 +100,7 @@ public sealed record NodeOptions
 
     /// <summary>The command line, in which each service finds its own flags.</summary>
     public ParseResult ServiceFlags { get; init; } = NodeServices.Parse();
+
+    /// <summary>Returns whether a person runs the daemon in a terminal, and so expects nothing to listen once it has stopped.</summary>
+    public Func<bool> IsInteractive { get; init; } = static () => true;
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
+using Microsoft.Win32.SafeHandles;
 using Skep.Router.Balancing;
 using Skep.Router.Forwarding;
 using Skep.Router.Middlewares;
@@ -37,13 +38,17 @@ public sealed class HttpRouter : IAsyncDisposable
         var metrics = new RouterMetrics(options.Meter, log);
         _health = new TaskHealthBoard(metrics, log);
         _outside = new OutsideServers(options);
-        _accessLog = options.AccessLog is { } path ? new AccessLog(path, log) : null;
+        _accessLog = options.AccessLog is { } path ? new AccessLog(path, options.OpenAccessLog, log) : null;
         _table = new RoutingTable(new TaskTable(options, _health), _outside, _time, metrics, log);
         _certificates = new CertificateTable(_time, log);
         _listeners = new Listeners(options, _certificates, metrics, log);
         var forwarder = new RequestForwarder(_listeners.Forwarder, options, metrics, log);
         _handler = new RequestHandler(options, _table, _challenges, _certificates, _listeners, forwarder, metrics, _accessLog);
     }
+
+    /// <summary>Opens or creates the file of an access log.</summary>
+    /// <exception cref="IOException">That failed.</exception>
+    public static SafeFileHandle OpenAccessLog(string path) => AccessLog.Open(path);
 
     /// <summary>The bound address, after the start.</summary>
     public IPEndPoint? HttpAddress => _listeners.HttpAddress;
@@ -112,6 +117,9 @@ public sealed class HttpRouter : IAsyncDisposable
             return report;
         }
     }
+
+    /// <summary>Leaves new connections to the other process that has the listeners, and waits until its own have ended.</summary>
+    public Task DrainAsync(CancellationToken ct) => _listeners.DrainAsync(ct);
 
     /// <summary>Stops listening, and gives requests in flight a few seconds to finish.</summary>
     public async ValueTask DisposeAsync()

@@ -20,7 +20,7 @@ internal sealed record RouterLimits
     public static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
     public static readonly TimeSpan TaskIdleTimeout = TimeSpan.FromSeconds(60);
 
-    // Clients and tasks each get two fifths of the file descriptors, so that the rest of the daemon never runs out.
+    // Clients and tasks each get two fifths of the file descriptors, so that the rest of the process never runs out.
     private static readonly int Sockets = (int)Math.Min(32_768, OwnProcess.MaxOpenFiles() / 5 * 2);
 
     public int Connections { get; init; } = Sockets;

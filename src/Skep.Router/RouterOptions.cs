@@ -1,5 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Net;
+using System.Net.Sockets;
+using Microsoft.Win32.SafeHandles;
 using Skep.V1;
 
 namespace Skep.Router;
@@ -9,6 +11,9 @@ public sealed record RouterOptions
     public IPEndPoint? Http { get; init; }
 
     public IPEndPoint? Https { get; init; }
+
+    /// <summary>Returns the listening socket for one of those addresses. The router owns it, but another process may share it.</summary>
+    public Func<IPEndPoint, Socket> Listen { get; init; } = RouterSocket.Open;
 
     /// <summary>The clients whose <c>X-Forwarded-*</c> headers are believed and passed on.</summary>
     public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
@@ -21,6 +26,9 @@ public sealed record RouterOptions
 
     /// <summary>The file that gets a line for each request.</summary>
     public string? AccessLog { get; init; }
+
+    /// <summary>Opens that file for one batch of lines. Throws <see cref="IOException"/>.</summary>
+    public Func<string, SafeFileHandle> OpenAccessLog { get; init; } = Monitoring.AccessLog.Open;
 
     /// <summary>Whether only this machine's own processes can reach an address, such as those of its containers.</summary>
     public Func<IPAddress, bool> IsInternal { get; init; } = static _ => false;

@@ -47,7 +47,7 @@ internal static class DaemonCommand
         return await parsed.InvokeAsync(new InvocationConfiguration
         {
             EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout = TimeSpan.FromSeconds(15),
+            ProcessTerminationTimeout = command == root ? null : StopSignals.Timeout,
         });
     }
 
@@ -66,28 +66,31 @@ internal static class DaemonCommand
             "# Run without root, and serve Kafka and ZooKeeper clients on the loopback",
             "swarmd -d ./state --listen-control-api ./swarm.sock --streams 9092 --coordination 2181");
         root.Options.Remove(root.Options.OfType<VersionOption>().Single());
-        root.SetAction(RunAsync);
+        root.SetAction(static (parsed, _) => RunNodeAsync(parsed));
         root.Subcommands.Add(DataPlaneCommand.Make(RunAsync));
         root.Subcommands.Add(InstallCommand.Make(ReportAsync));
         root.Subcommands.Add(UninstallCommand.Make(ReportAsync));
+        root.Subcommands.Add(StopTrafficCommand.Make(ReportAsync));
         root.Subcommands.Add(PreflightCommand.Make(SupportedOptions));
         root.Subcommands.Add(CompletionCommand.Make("swarmd"));
         root.Subcommands.Add(ManualCommand.Make(new Manual("swarmd", 8, Version), Make));
         return root;
     }
 
-    private static async Task<int> RunAsync(ParseResult parsed, CancellationToken ct)
+    private static async Task<int> RunNodeAsync(ParseResult parsed)
     {
         if (parsed.GetValue(ShowVersion))
         {
             Console.WriteLine($"swarmd skep {Version}");
             return 0;
         }
+        using var signals = new StopSignals();
+        NodeOptions Read() => SupportedOptions(parsed) with { IsInteractive = signals.IsInteractive };
         bool again = false;
         int exitCode = await RunAsync(
             parsed,
-            async (logs, stop) => again = await new NodeHost(SupportedOptions(parsed), logs, TimeProvider.System).RunAsync(stop),
-            ct);
+            async (logs, stop) => again = await new NodeHost(Read(), logs, TimeProvider.System).RunAsync(stop),
+            signals.Token);
         return again
             ? Fail(OwnProcess.Exec(Path.Combine(AppContext.BaseDirectory, "swarmd"), Environment.GetCommandLineArgs()[1..]))
             : exitCode;
@@ -114,24 +117,7 @@ internal static class DaemonCommand
             return Fail(
                 $"invalid argument \"{parsed.GetValue(LogLevelName)}\" for --log-level: expected debug, info, warn, error, fatal or panic");
         }
-        using ILoggerFactory logs = LoggerFactory.Create(logging => logging
-            .SetMinimumLevel(level)
-            .AddFilter("Microsoft", level > LogLevel.Warning ? level : LogLevel.Warning)
-            // A failure to bind is already reported by the command's final error.
-            .AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None)
-            // YARP logs every forwarded call, and the caller already receives the errors.
-            .AddFilter("Yarp", LogLevel.None)
-            .AddFilter("Grpc", level > LogLevel.Error ? level : LogLevel.Error)
-            .AddSimpleConsole(console =>
-            {
-                console.SingleLine = true;
-                console.UseUtcTimestamp = true;
-                console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ ";
-                console.ColorBehavior = Environment.GetEnvironmentVariable("NO_COLOR") is { Length: > 0 } || Console.IsErrorRedirected
-                    ? Microsoft.Extensions.Logging.Console.LoggerColorBehavior.Disabled
-                    : Microsoft.Extensions.Logging.Console.LoggerColorBehavior.Default;
-            })
-            .AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace));
+        using ILoggerFactory logs = CreateLogs(level);
         try
         {
             await run(logs, ct);
@@ -146,6 +132,25 @@ internal static class DaemonCommand
             return 0;
         }
     }
+
+    internal static ILoggerFactory CreateLogs(LogLevel level) => LoggerFactory.Create(logging => logging
+        .SetMinimumLevel(level)
+        .AddFilter("Microsoft", level > LogLevel.Warning ? level : LogLevel.Warning)
+        // A failure to bind is already reported by the command's final error.
+        .AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None)
+        // YARP logs every forwarded call, and the caller already receives the errors.
+        .AddFilter("Yarp", LogLevel.None)
+        .AddFilter("Grpc", level > LogLevel.Error ? level : LogLevel.Error)
+        .AddSimpleConsole(console =>
+        {
+            console.SingleLine = true;
+            console.UseUtcTimestamp = true;
+            console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ ";
+            console.ColorBehavior = Environment.GetEnvironmentVariable("NO_COLOR") is { Length: > 0 } || Console.IsErrorRedirected
+                ? Microsoft.Extensions.Logging.Console.LoggerColorBehavior.Disabled
+                : Microsoft.Extensions.Logging.Console.LoggerColorBehavior.Default;
+        })
+        .AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace));
 
     internal static NodeOptions Options(ParseResult parsed) => new()
     {

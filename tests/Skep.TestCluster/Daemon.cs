@@ -33,6 +33,9 @@ internal sealed class Daemon(string directory, string name, string[] flags, stri
 
     public bool Runs => _process is { HasExited: false };
 
+    /// <summary>The IDs of its traffic processes: two while one drains.</summary>
+    public IReadOnlyList<int> TrafficProcesses => Posix.WithCommandLine($"serve-traffic\0{StateDirectory}\0");
+
     public int ExitCode => _process!.ExitCode;
 
     public string Log => Posix.Read(LogPath);
@@ -46,13 +49,20 @@ internal sealed class Daemon(string directory, string name, string[] flags, stri
     /// <param name="once">Flags for this start only.</param>
     public Daemon Start(params string[] once)
     {
+        // As the guide says for a downgrade by hand.
+        if (TrafficProcesses.Count > 0 && (Release.V0_2.Contains(Program) || Release.V0_3.Contains(Program)))
+        {
+            using var stopping = Process.Start(Programs.Swarmd, ["stop-traffic", "-d", StateDirectory]);
+            stopping.WaitForExit();
+        }
+
         // The log is a file, for whatever the daemon starts holds it open longer than the daemon.
         string[] command =
         [
             .. wrapper,
             "/bin/sh",
             "-c",
-            "exec \"$0\" \"$@\" >>\"$LOG\" 2>&1",
+            "exec env --default-signal=INT \"$0\" \"$@\" </dev/null >>\"$LOG\" 2>&1",
             Program,
             "-d",
             StateDirectory,

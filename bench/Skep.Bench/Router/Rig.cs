@@ -54,7 +54,7 @@ internal sealed class Rig : IDisposable
     private async Task<Proxy> StartSkepAsync(int port)
     {
         string socket = PathOf("swarm.sock");
-        int pid = Start(
+        Start(
             Binaries.Swarmd,
             "-d", PathOf("state"), "--listen-control-api", socket, "--listen-remote-api", "127.0.0.1:4242",
             "--engine-addr", $"unix://{PathOf("no-engine")}",
@@ -78,8 +78,13 @@ internal sealed class Rig : IDisposable
                 "-s", socket, "service", "create", "--name", "backend", "--runtime", "process", "--command", "/usr/sbin/haproxy",
                 "--args=-f", $"--args={backend}", "--route", $"{Host}:{BackendPort}",
             ]);
-        return new Proxy("Skep", pid, port);
+        await UntilSucceedsAsync("the router", "test", "-S", PathOf("state/traffic.sock"));
+        return new Proxy("Skep", TrafficProcess(), port);
     }
+
+    // The daemon takes no part in requests.
+    private int TrafficProcess() => System.Diagnostics.Process.GetProcessesByName("swarmd-traffic")
+        .Single(p => File.ReadAllText($"/proc/{p.Id}/cmdline").Contains(_directory, StringComparison.Ordinal)).Id;
 
     private Proxy StartTraefik(int port)
     {

@@ -9,7 +9,8 @@ namespace Skep.Identity.Tls;
 /// <summary>Streams between brokers, which may run on any node. Each side presents its node certificate.</summary>
 public static class BrokerStream
 {
-    private static readonly SslApplicationProtocol Protocol = new("skep-streams/1");
+    internal static readonly SslApplicationProtocol Protocol = new("skep-streams/1");
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Connects to the broker on a node.</summary>
@@ -41,6 +42,7 @@ public static class BrokerStream
     }
 
     /// <summary>Verifies that the peer is another node of this cluster, and returns which one.</summary>
+    /// <returns>The node's ID is empty for a relay's credential, which must not pass for the node's broker.</returns>
     /// <exception cref="IOException">It is not.</exception>
     public static async Task<(Stream Stream, string NodeId)> AcceptAsync(ServerTls tls, Stream plain, CancellationToken ct)
     {
@@ -50,8 +52,16 @@ public static class BrokerStream
         try
         {
             SslServerAuthenticationOptions options = tls.ForClients();
-            options.ApplicationProtocols = [Protocol];
+            options.ApplicationProtocols = [RelayStream.CredentialProtocol, Protocol];
             await secure.AuthenticateAsServerAsync(options, timeout.Token);
+            if (secure.NegotiatedApplicationProtocol == RelayStream.CredentialProtocol)
+            {
+                using X509Certificate2 relayed = await tls.VerifyRelayAsync(secure, timeout.Token);
+                _ = NodeSubject.Of(relayed);
+                secure.Watch = tls.WatchPeer(relayed, plain.Dispose);
+                return (secure, "");
+            }
+
             X509Certificate2 certificate = secure.RemoteCertificate as X509Certificate2
                 ?? throw new AuthenticationException("a broker must present its node certificate");
             secure.Watch = tls.WatchPeer(certificate, plain.Dispose);

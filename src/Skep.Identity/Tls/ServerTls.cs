@@ -20,7 +20,8 @@ public sealed class ServerTls(NodeIdentitySource source)
         SslServerAuthenticationOptions options = ForClients();
 
         // The first one that the client offers is chosen, and a relay offers HTTP/2, too.
-        options.ApplicationProtocols = [RelayStream.Protocol, SslApplicationProtocol.Http2, ConsensusStream.Protocol];
+        options.ApplicationProtocols =
+            [RelayStream.CredentialProtocol, RelayStream.Protocol, SslApplicationProtocol.Http2, ConsensusStream.Protocol];
         return options;
     }
 
@@ -37,6 +38,11 @@ public sealed class ServerTls(NodeIdentitySource source)
                 || PeerCheck.Accept(certificate, chain, errors, identity.Root, peerIsServer: false);
         return options;
     }
+
+    /// <summary>Reads the proof of a <see cref="RelayCredential"/>, and returns the certificate of its node.</summary>
+    /// <exception cref="CertificateException">It is invalid.</exception>
+    public Task<X509Certificate2> VerifyRelayAsync(Stream relay, CancellationToken ct) =>
+        RelayCredential.VerifyAsync(relay, source.Current, TimeProvider.System.GetUtcNow(), ct);
 
     /// <inheritdoc cref="NodeIdentitySource.WatchPeer"/>
     public IDisposable WatchPeer(X509Certificate2 certificate, Action close) => source.WatchPeer(certificate, close);

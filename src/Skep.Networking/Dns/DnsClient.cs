@@ -12,6 +12,27 @@ internal sealed record DnsClient(string TaskId, ClientNetwork[] Networks, OtherN
     /// <summary>Empty for none.</summary>
     public string Stack { get; private init; } = "";
 
+    /// <summary>The parts of a task that <see cref="Of"/> reads. Its environment, for one, may contain passwords.</summary>
+    public static SwarmTask Strip(SwarmTask task)
+    {
+        var stripped = new SwarmTask
+        {
+            Id = task.Id,
+            ServiceId = task.ServiceId,
+            Networks = { task.Networks },
+            ServiceAnnotations = new(),
+            Spec = task.Spec?.Attachment is { } attachment
+                ? new() { Attachment = attachment }
+                : new() { Container = new() { DnsConfig = task.Spec?.Container?.DnsConfig } },
+        };
+        if (StackLabels.StackOf(task.ServiceAnnotations) is { } stack)
+        {
+            stripped.ServiceAnnotations.Labels[StackLabels.Namespace] = stack;
+        }
+
+        return stripped;
+    }
+
     /// <summary>Null for a task without overlay networks, or with one that this node does not support.</summary>
     public static DnsClient? Of(SwarmTask task)
     {

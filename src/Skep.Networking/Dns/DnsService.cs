@@ -11,28 +11,28 @@ namespace Skep.Networking.Dns;
 /// </summary>
 public sealed class DnsService : IAsyncDisposable
 {
-    private readonly IPEndPoint _address;
+    // Most forwarded queries have their response by then.
+    private static readonly TimeSpan ForwardingTime = TimeSpan.FromSeconds(1);
+
     private readonly TimeProvider _time;
     private readonly DnsLog _log;
     private readonly QueryHandler _handler;
     private readonly NameIndex _index = new(Random.Shared);
     private readonly DnsClients _clients = new();
     private readonly DnsCounters _counters = new();
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stop = new(), _draining = new();
     private readonly Lock _lock = new();
     private DnsSockets? _sockets;
     private Task _running = Task.CompletedTask;
     private bool _disposed;
 
-    /// <param name="address">An IPv4 address, which need not exist yet, and the port for UDP and TCP.</param>
-    public DnsService(IPEndPoint address, TimeProvider time, ILogger logger)
-        : this(address, time, logger, resolvers: null)
+    public DnsService(TimeProvider time, ILogger logger)
+        : this(time, logger, resolvers: null)
     {
     }
 
-    internal DnsService(IPEndPoint address, TimeProvider time, ILogger logger, Func<IReadOnlyList<IPEndPoint>>? resolvers)
+    internal DnsService(TimeProvider time, ILogger logger, Func<IReadOnlyList<IPEndPoint>>? resolvers)
     {
-        _address = address;
         _time = time;
         _log = new(logger, time);
         resolvers ??= new HostResolvers(HostResolvers.DefaultPath, time, _log).Current;
@@ -45,23 +45,26 @@ public sealed class DnsService : IAsyncDisposable
 
     internal bool IsCongested => DnsSockets.QueueOf(_sockets!.Udp).IsCongested;
 
-    /// <summary>Starts to listen, unless it already does.</summary>
-    /// <exception cref="SocketException">It cannot bind. The call can be repeated.</exception>
-    public void Start()
+    /// <summary>Starts to serve the sockets, and takes ownership of them.</summary>
+    public void Start(DnsSockets sockets)
     {
-        lock (_lock)
-        {
-            ObjectDisposedException.ThrowIf(_disposed, this);
-            if (_sockets is null)
-            {
-                _sockets = new(_address);
-                var isolation = new FloodIsolation(_sockets.Isolate, _time);
-                var tcp = new TcpServer(_sockets.Tcp, _clients, _handler, _counters, _time, _log);
-                CancellationToken ct = _stop.Token;
-                Task Serve(Socket udp) => new UdpServer(udp, _clients, isolation, _handler, _counters, _log).RunAsync(ct);
-                _running = Task.WhenAll(Serve(_sockets.Udp), Serve(_sockets.IsolatedUdp), tcp.RunAsync(ct));
-            }
-        }
+        _sockets = sockets;
+        var isolation = new FloodIsolation(sockets.Isolate, _time);
+        var tcp = new TcpServer(sockets.Tcp, _clients, _handler, _counters, _time, _log);
+        (CancellationToken draining, CancellationToken ct) = (_draining.Token, _stop.Token);
+        Task Serve(Socket udp) => new UdpServer(udp, _clients, isolation, _handler, _counters, _log).RunAsync(draining, ct);
+
+        // The previous process may have isolated a source.
+        sockets.Isolate([]);
+        _running = Task.WhenAll(Serve(sockets.Udp), Serve(sockets.IsolatedUdp), tcp.RunAsync(draining, ct));
+    }
+
+    /// <summary>Leaves new queries to the other process that has the sockets, and finishes those that it has received.</summary>
+    public async Task DrainAsync(CancellationToken ct)
+    {
+        await _draining.CancelAsync();
+        await _running.WaitAsync(ct);
+        await Task.Delay(_sockets is null ? TimeSpan.Zero : ForwardingTime, _time, ct);
     }
 
     /// <summary>Adds an entry, or replaces the one with its key. Entries can come in any order; kinds without names are ignored.</summary>
@@ -87,8 +90,13 @@ public sealed class DnsService : IAsyncDisposable
         }
 
         await _stop.CancelAsync();
-        _sockets?.Dispose();
+
+        // Closing a socket interrupts the thread that reads it, but also ruins it for the other process.
+        await (_draining.IsCancellationRequested ? _running : _draining.CancelAsync());
+        _sockets?.Udp.Dispose();
+        _sockets?.IsolatedUdp.Dispose();
         await _running;
         _stop.Dispose();
+        _draining.Dispose();
     }
 }

@@ -5,13 +5,13 @@ using System.Runtime.InteropServices;
 namespace Skep.Networking.Dns;
 
 /// <summary>The server's sockets and their Linux options.</summary>
-internal sealed class DnsSockets : IDisposable
+public sealed class DnsSockets : IDisposable
 {
     private const int IPLevel = 0, FreeBind = 15;
     private const int SocketLevel = 1, ReusePort = 15, ForceSendBuffer = 32, ForceReceiveBuffer = 33, AttachReusePortFilter = 51,
         MemoryInfo = 55;
 
-    private const int BufferBytes = 2 << 20;
+    private const int BufferBytes = 2 << 20, ReceiveTimeoutMs = 1_000;
 
     /// <summary>Binds all sockets or none. The address need not exist yet.</summary>
     public DnsSockets(IPEndPoint address)
@@ -35,6 +35,9 @@ internal sealed class DnsSockets : IDisposable
             throw;
         }
     }
+
+    /// <summary>Takes over the sockets that another process has bound.</summary>
+    public DnsSockets(Socket tcp, Socket udp, Socket isolatedUdp) => (Tcp, Udp, IsolatedUdp) = (tcp, udp, isolatedUdp);
 
     public Socket Tcp { get; }
 
@@ -82,6 +85,9 @@ internal sealed class DnsSockets : IDisposable
     {
         // Responses to a container that has disappeared stay in the send buffer while ARP fails. They must not block the others.
         udp.SendTimeout = 1;
+
+        // A server that hands its sockets over must stop reading without closing them.
+        udp.ReceiveTimeout = ReceiveTimeoutMs;
         Set(udp, IPLevel, FreeBind, 1);
         Set(udp, SocketLevel, ReusePort, 1);
         try

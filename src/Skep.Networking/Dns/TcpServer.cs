@@ -16,11 +16,13 @@ internal sealed class TcpServer(
     private readonly Quota _quota = new(MaxConnections, MaxConnectionsPerTask);
 
     /// <summary>Ends after the token is canceled and all connections are closed.</summary>
-    public async Task RunAsync(CancellationToken ct)
+    /// <param name="draining">Makes it stop accepting, and end with its last connection.</param>
+    public async Task RunAsync(CancellationToken draining, CancellationToken ct)
     {
         // The quota limits the connections.
         await using var server = new Linux.TcpServer(listener, int.MaxValue, ServeAsync, NotAccepted, (_, e) => log.Unexpected(e));
-        await Task.Delay(System.Threading.Timeout.Infinite, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(System.Threading.Timeout.Infinite, draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await server.DrainAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         void NotAccepted(string reason)
         {

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using Skep.Linux;
 
 namespace Skep.Networking.Dns;
 
@@ -14,13 +15,14 @@ internal sealed class UdpServer(
     private readonly byte[] _query = new byte[DnsQuery.MaxLength], _response = new byte[ResponseWriter.MaxUdpLength];
     private uint _drops;
 
-    /// <summary>Ends after the token is canceled and the socket is closed.</summary>
-    public Task RunAsync(CancellationToken ct) => Task.Factory.StartNew(
+    /// <param name="draining">Ends it within the socket's receive timeout, or when the socket is closed.</param>
+    /// <param name="ct">Also abandons the queries that it has received.</param>
+    public Task RunAsync(CancellationToken draining, CancellationToken ct) => Task.Factory.StartNew(
         () =>
         {
             Thread.CurrentThread.Name = "dns";
             var detector = new FloodDetector(CheckQueue);
-            while (!ct.IsCancellationRequested)
+            while (!draining.IsCancellationRequested)
             {
                 try
                 {
@@ -44,7 +46,11 @@ internal sealed class UdpServer(
 
     private void ServeOne(FloodDetector detector, CancellationToken ct)
     {
-        int received = socket.ReceiveFrom(_query, SocketFlags.None, _source);
+        if (Descriptors.TryReceiveFrom(socket, _query, _source) is not { } received)
+        {
+            return;
+        }
+
         ct.ThrowIfCancellationRequested();
         uint source = BinaryPrimitives.ReadUInt32BigEndian(_source.Buffer.Span[AddressOffset..]);
         DnsClient? client = clients.Find(AddressBits.Of(source));
@@ -88,7 +94,7 @@ internal sealed class UdpServer(
             return;
         }
 
-        if (e is SocketException)
+        if (e is SocketException or IOException)
         {
             log.SocketError("respond over UDP", e.Message);
         }

@@ -13,7 +13,7 @@ public enum NetworkProblemKind
     /// <summary>A published port conflicts with a listener of the host or with one of Skep's ports.</summary>
     Port,
 
-    /// <summary>The DNS server cannot listen.</summary>
+    /// <summary>The traffic process, which has the DNS server, cannot listen or does not respond.</summary>
     Dns,
 
     /// <summary>The endpoint table cannot be saved, or the managers sent an older version.</summary>

@@ -39,9 +39,36 @@ internal static class RoutePlan
         }
     }
 
+    /// <summary>The part of a node's view that its router needs.</summary>
+    public static RoutePaths PathsOf(NodeView view)
+    {
+        var paths = new RoutePaths
+        {
+            NodeId = view.NodeId,
+            HasDataPath = view.Path is not null,
+            IsEncrypted = view.Encryption >= EncryptionPhase.Send,
+        };
+        foreach (string nodeId in view.RouteTasksOfNode.Keys.Where(view.Nodes.ContainsKey))
+        {
+            paths.PeerMarks[nodeId] = view.PeerOf(nodeId)?.Mark ?? 0;
+        }
+        foreach (LocalTask task in view.LocalTasks.Values.Where(static t => t.RoutedAddress is not null))
+        {
+            paths.LocalAddresses[task.Id] = $"{task.RoutedAddress}";
+        }
+        foreach (int port in view.Host.Listeners.Where(static l => !l.Port.IsUdp).Select(static l => l.Port.Port))
+        {
+            if (BoundAddress(view.Host, port) is { } address)
+            {
+                paths.BoundAddresses[(uint)port] = $"{address}";
+            }
+        }
+        return paths;
+    }
+
     /// <summary>Where this node's router reaches a task's port. If a target refuses the connection, the next one is tried.</summary>
     /// <exception cref="IOException">There is no path; the message says what is missing.</exception>
-    public static RouteTarget[] TargetsOf(NodeView view, RouteTaskEntry task, int port)
+    public static RouteTarget[] TargetsOf(RoutePaths paths, RouteTaskEntry task, int port)
     {
         if (port is <= 0 or > IPEndPoint.MaxPort)
         {
@@ -49,28 +76,30 @@ internal static class RoutePlan
         }
         IPAddress[] host = Addresses.Parse([task.HostAddress]);
         RouteTarget[] Direct(IEnumerable<IPAddress> addresses) => [.. addresses.Distinct().Select(a => new RouteTarget(new(a, port)))];
-        if (task.NodeId == view.NodeId)
+        static IPAddress? Parse(string? address) => address is null ? null : IPAddress.Parse(address);
+        if (task.NodeId == paths.NodeId)
         {
-            return view.LocalTasks.GetValueOrDefault(task.TaskId)?.RoutedAddress switch
+            return Parse(paths.LocalAddresses.GetValueOrDefault(task.TaskId)) switch
             {
                 null => throw new IOException("the task is not running, or has no network"),
-                var own when IPAddress.IsLoopback(own) => Direct([BoundAddress(view.Host, port) ?? own, .. host]),
+                var own when IPAddress.IsLoopback(own) =>
+                    Direct([Parse(paths.BoundAddresses.GetValueOrDefault((uint)port)) ?? own, .. host]),
                 var own => Direct([own]),
             };
         }
-        if (view.PeerOf(task.NodeId) is { } peer)
+        if (paths.PeerMarks.GetValueOrDefault(task.NodeId) is > 0 and var mark)
         {
-            return [new(RouteAddress.Of(task.TaskId, port), peer.Mark)];
+            return [new(RouteAddress.Of(task.TaskId, port), mark)];
         }
-        if (view.Encryption >= EncryptionPhase.Send)
+        if (paths.IsEncrypted)
         {
             throw new IOException(
                 "traffic between nodes is encrypted, and the router's or the task's node cannot take part; see swarmctl cluster status");
         }
         return host.Length > 0 ? Direct(host) : throw new IOException(
-            view.Path is null
+            !paths.HasDataPath
                 ? "the router's node has no data path, which it needs to reach containers on other nodes; `swarmctl node inspect` shows why"
-            : view.Nodes.ContainsKey(task.NodeId)
+            : paths.PeerMarks.ContainsKey(task.NodeId)
                 ? "the data paths of the router's node and the task's node have different address families; give all nodes IPv4 or all "
                     + "IPv6 addresses with --data-path-addr"
             : $"the task's node has no data path, so only a router on that node reaches its containers; `swarmctl node inspect "

@@ -20,10 +20,10 @@ using Skep.Node.Disks;
 using Skep.Node.Edge;
 using Skep.Node.Metrics;
 using Skep.Node.Packages;
-using Skep.Node.Relay;
 using Skep.Node.Services;
 using Skep.Node.Services.Router;
 using Skep.Node.StateFiles;
+using Skep.Node.Traffic;
 using Skep.Node.Upgrades;
 using Skep.V1;
 
@@ -40,7 +40,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
     private readonly NodeAgent _agent;
     private readonly Meter _meter;
     private readonly DiskWatch _disks;
-    private readonly RelayListener _relay;
+    private readonly NodeTraffic _traffic;
     private readonly CertificateRenewer _renewer;
     private readonly Remotes _remotes;
     private readonly Func<KnownManager, string> _addressOf;
@@ -101,6 +101,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
             ReportDataPlane,
             time,
             logs.CreateLogger<DataPlaneFeed>());
+        _traffic = new NodeTraffic(node, containers.BuiltInClients, () => [.. remotes.All.Select(AddressOf)], TrafficOutlivesDaemon);
         string disk = $"{new DriveInfo(options.StateDirectory).TotalSize >> 20}m";
         _agent = new NodeAgent(
             new AgentOptions
@@ -122,6 +123,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
                 GenericResources = [.. GenericResourceFlag.Parse(options.GenericResources)],
                 DataPlaneSocket = options.DataPlaneSocket,
                 IsRouter = RouterFlags.IsEnabled(options.ServiceFlags),
+                ServeTraffic = _traffic.ServeAsync,
                 NodeId = () => source.Current.NodeId,
                 OwnPorts = OwnPorts.Of(options),
                 WireGuardPort = options.WireGuardPort,
@@ -139,12 +141,13 @@ internal sealed partial class AgentHost : IAsyncDisposable
         NetworkMetrics.Add(_meter, ReadNetworkStatistics);
         _disks = new DiskWatch(options.StateDirectory, containers, _agent.ReportDisks, logs.CreateLogger<DiskWatch>());
         _disks.AddMetrics(_meter);
-        _relay = new RelayListener(node, containers.BuiltInClients, () => [.. remotes.All.Select(AddressOf)], _meter);
-        node.TaskSockets?.ConnectManager = _relay.Servers.ConnectEngineApiAsync;
+        node.TaskSockets?.ConnectManager = _traffic.Relay.Servers.ConnectEngineApiAsync;
         node.TaskSockets?.Backend.Attacher = new NetworkAttacher(_agent.Sessions, containers.Attachments, time, _logger);
     }
 
     public NodeAgent Agent => _agent;
+
+    public TrafficProcess Traffic => _traffic.Process;
 
     /// <summary>Completes when the daemon must restart with new binaries.</summary>
     public Task Restart => _upgrade.Restart;
@@ -170,15 +173,24 @@ internal sealed partial class AgentHost : IAsyncDisposable
     /// <summary>Reports this machine's health to the managers.</summary>
     public void ReportHealth(NodeHealthReport report) => _agent.ReportHealth(report);
 
-    public void Start()
+    /// <exception cref="NodeStartException">The router's ports cannot be opened.</exception>
+    public async Task StartAsync(CancellationToken starting)
     {
+        try
+        {
+            await Traffic.OpenAsync(starting);
+        }
+        catch (IOException e)
+        {
+            throw RouterFlags.NotListening(_options.ServiceFlags, e);
+        }
         CancellationToken ct = _stopping.Token;
-        Failure = Task.Run(() => RunAgentAsync(ct), CancellationToken.None);
+        Task[] essential = [Task.Run(() => RunAgentAsync(ct), CancellationToken.None), .. _traffic.Start(ct)];
+        Failure = Task.WhenAny(essential).Unwrap();
         _running = Task.WhenAll(
-            Failure,
+            Task.WhenAll(essential),
             Task.Run(() => _renewer.RunAsync(ct), CancellationToken.None),
             _disks.RunAsync(_time, ct),
-            _relay.RunAsync(ct),
             _feed?.RunAsync(ct) ?? Task.CompletedTask,
             Task.Run(() => FollowIdentityAsync(ct), CancellationToken.None));
         _upgrade.Start(_agent.Ready);
@@ -207,6 +219,8 @@ internal sealed partial class AgentHost : IAsyncDisposable
         {
             await TryCleanUpAsync(_earlier.AfterStopAsync, CancellationToken.None);
         }
+        await Traffic.LeaveAsync();
+        _traffic.Dispose();
         _meter.Dispose();
         _stopping.Dispose();
     }
@@ -241,6 +255,8 @@ internal sealed partial class AgentHost : IAsyncDisposable
             throw CloneMark.Write(_options.StateDirectory, e.Message);
         }
     }
+
+    private bool TrafficOutlivesDaemon() => !_earlier.MayRunWithoutTrafficProcess && (Restart.IsCompleted || !_options.IsInteractive());
 
     // Rules that nothing updates would keep capturing published ports.
     private Task GiveUpDataPathAsync(CancellationToken ct) => DataPathOwnership.GiveUpAsync(_options.StateDirectory, ct);

@@ -5,6 +5,7 @@ using Skep.Agent.Executors.Docker;
 using Skep.Agent.Session;
 using Skep.Node.DataPaths;
 using Skep.Node.StateFiles;
+using Skep.Node.Traffic;
 
 namespace Skep.Node.Agents;
 
@@ -13,12 +14,13 @@ public static class NodeTasks
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>Stops all tasks and removes what they left on the machine.</summary>
+    /// <summary>Stops all tasks and the traffic process, and removes what they left on the machine.</summary>
     /// <exception cref="NodeStartException">The node's daemon still runs, or a task does not stop.</exception>
     /// <exception cref="IOException">A link or a firewall rule cannot be removed.</exception>
     public static async Task RemoveAllAsync(NodeOptions options, ILoggerFactory logs, TimeProvider time, CancellationToken ct)
     {
         using var held = StateLock.Take(options.StateDirectory);
+        await TrafficProcess.StopAsync(options.StateDirectory, time, ct);
         DockerExecutor containers = NodeExecutors.Containers(options, logs, time);
         await using IExecutor executor = NodeExecutors.Create(containers, options, logs);
         var agent = new NodeAgent(

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
@@ -24,11 +25,13 @@ namespace Skep.Node.Listeners;
 /// <c>skep.uses</c> lists it, or one with <c>skep.engine-api</c>. Every manager decides from its own store, so no leader is needed.
 /// </summary>
 /// <param name="serve">Accepts or refuses an authorized stream, and serves it. It gets the client's address.</param>
-/// <param name="serveEngineApi">The same for the read-only Engine API; null if the node serves none.</param>
+/// <param name="serveEngineApi">The same for the read-only Engine API; null if the node serves none. A relay's credential never opens
+/// it.</param>
 /// <param name="streams">The open streams, closed when their node is removed.</param>
 internal sealed class RelayConnection(
     Func<BuiltInService, Stream, IPEndPoint, CancellationToken, Task> serve,
     Func<Stream, CancellationToken, Task>? serveEngineApi,
+    ServerTls tls,
     ClusterStore store,
     Func<ClusterMembership> cluster,
     ActiveStreams streams)
@@ -37,10 +40,14 @@ internal sealed class RelayConnection(
 
     /// <summary>Goes after <c>UseHttps</c>. It passes other protocols on.</summary>
     public Func<ConnectionDelegate, ConnectionDelegate> Middleware() => next => connection =>
-        connection.Features.Get<ITlsApplicationProtocolFeature>() is { } negotiated
-            && negotiated.ApplicationProtocol.Span.SequenceEqual(RelayStream.Protocol.Protocol.Span)
-            ? ServeAsync(connection)
-            : next(connection);
+    {
+        ReadOnlySpan<byte> protocol = (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol ?? default).Span;
+        if (protocol.SequenceEqual(RelayStream.CredentialProtocol.Protocol.Span))
+        {
+            return ServeCredentialAsync(connection);
+        }
+        return protocol.SequenceEqual(RelayStream.Protocol.Protocol.Span) ? ServeNodeAsync(connection) : next(connection);
+    };
 
     // The client counts as its node, as behind NAT, so a node cannot claim an address. It never matches an ACL for the loopback.
     private static IPEndPoint AddressOf(ConnectionContext connection)
@@ -50,7 +57,29 @@ internal sealed class RelayConnection(
         return new(IPAddress.IsLoopback(address) ? Reserved.BuiltInAddress : address, node.Port);
     }
 
-    private async Task ServeAsync(ConnectionContext connection)
+    private async Task ServeCredentialAsync(ConnectionContext connection)
+    {
+        await using var stream = new DuplexPipeStream(connection.Transport);
+        try
+        {
+            using var opening = new CancellationTokenSource(OpeningTimeout);
+            using X509Certificate2 node = await tls.VerifyRelayAsync(stream, opening.Token);
+            using IDisposable watch =
+                tls.WatchPeer(node, () => connection.Abort(new("the root CA of its node's certificate was replaced")));
+            await ServeAsync(connection, stream, CertificateFacts.Of(node), isDaemon: false);
+        }
+        catch (CertificateException e)
+        {
+            using var refusing = new CancellationTokenSource(OpeningTimeout);
+            await RelayProtocol.RefuseAsync(stream, e.Message, refusing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException)
+        {
+            // The client has sent no proof.
+        }
+    }
+
+    private async Task ServeNodeAsync(ConnectionContext connection)
     {
         if (connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not { } certificate)
         {
@@ -58,6 +87,12 @@ internal sealed class RelayConnection(
             return;
         }
 
+        await using var stream = new DuplexPipeStream(connection.Transport);
+        await ServeAsync(connection, stream, CertificateFacts.Of(certificate), isDaemon: true);
+    }
+
+    private async Task ServeAsync(ConnectionContext connection, Stream stream, CertificateFacts node, bool isDaemon)
+    {
         Socket? socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
         if (socket is not null)
         {
@@ -65,9 +100,7 @@ internal sealed class RelayConnection(
         }
 
         // Registered before the authorization, so that one of the two sees a removal in between.
-        var node = CertificateFacts.Of(certificate);
         using ActiveStreams.IStream open = streams.Enter(node.CommonName);
-        await using var stream = new DuplexPipeStream(connection.Transport);
         try
         {
             using var opening = CancellationTokenSource.CreateLinkedTokenSource(open.Removed);
@@ -78,7 +111,7 @@ internal sealed class RelayConnection(
             await Task.Yield();
             var service = BuiltInService.Named(name);
             string? refusal = service is not null ? WhyNot(node) ?? WhyNot(node, service, taskId)
-                : name == RelayProtocol.EngineApi && serveEngineApi is not null ? WhyNot(node) ?? WhyNoEngineApi(node)
+                : name == RelayProtocol.EngineApi && isDaemon && serveEngineApi is not null ? WhyNot(node) ?? WhyNoEngineApi(node)
                 : $"it does not know the service {UserText.Short(name)}";
             if (refusal is not null)
             {

@@ -168,6 +168,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             new RelayConnection(
                 _services.ServeRelayAsync,
                 _node.TaskSockets is { } sockets ? sockets.ServeRelayAsync : null,
+                new ServerTls(_node.Identity),
                 Store.Store,
                 Membership,
                 _streams),

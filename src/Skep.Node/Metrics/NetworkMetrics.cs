@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Skep.Networking;
-using Skep.Networking.Dns;
 using Skep.Networking.Model;
 
 namespace Skep.Node.Metrics;
@@ -18,17 +17,10 @@ internal static class NetworkMetrics
             "skep.network.table_index", () => (long)read().TableIndex, description: "The store's index in the node's endpoint table");
         meter.CreateObservableGauge(
             "skep.network.table_entries", () => (long)read().TableEntries, description: "Entries in the node's endpoint table");
-        meter.CreateObservableCounter("skep.dns.queries", () => Queries(read().Dns), description: "DNS queries of containers, by result");
     }
 
     private static IEnumerable<Measurement<long>> Problems(IReadOnlyList<NetworkProblem> problems) => Enum.GetValues<NetworkProblemKind>()
         .Select(kind => Count(problems.Count(problem => problem.Kind == kind), "kind", kind.ToString().ToLowerInvariant()));
-
-    private static IEnumerable<Measurement<long>> Queries(DnsStatistics dns) =>
-    [
-        Count(dns.Local, "result", "local"), Count(dns.Forwarded, "result", "forwarded"), Count(dns.Refused, "result", "refused"),
-        Count(dns.Malformed, "result", "malformed"), Count(dns.Dropped, "result", "dropped"), Count(dns.Failed, "result", "failed"),
-    ];
 
     private static Measurement<long> Count(long value, string key, string name) => new(value, new KeyValuePair<string, object?>(key, name));
 }

@@ -55,7 +55,7 @@ internal sealed record WantedPort(string Flag, IPEndPoint Listen, bool ByManager
 
 /// <summary>A process that listens on a port.</summary>
 /// <param name="Program">Its name; null if this user has no permission to see it.</param>
-/// <param name="IsThisNode">Whether it is the daemon that holds the state directory.</param>
+/// <param name="IsThisNode">Whether it is the daemon that holds the state directory, or its traffic process.</param>
 internal sealed record PortHolder(string? Program, int? Pid, string User, bool IsThisNode)
 {
     /// <summary>Whether it could be this node's daemon, which this user cannot inspect.</summary>

@@ -1,9 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Docker.Swarmkit.V1;
-using Skep.Agent.Executors;
-using Skep.Api;
 using Skep.Specs.Labels;
+using Skep.V1;
 
 namespace Skep.Node.Relay;
 
@@ -11,7 +9,7 @@ namespace Skep.Node.Relay;
 /// <param name="findTask">Returns the task with the label that has an address now; null if there is none.</param>
 /// <param name="connect">Connects to a destination for a task's ID; throws <see cref="IOException"/>.</param>
 internal sealed class BuiltInRelay(
-    Func<IPAddress, CancellationToken, Task<SwarmTask?>> findTask,
+    Func<IPAddress, CancellationToken, Task<RelayClient?>> findTask,
     Func<Destination, string, CancellationToken, Task<Stream>> connect,
     RelayReports reports,
     TimeProvider time)
@@ -70,7 +68,7 @@ internal sealed class BuiltInRelay(
     {
         using var timeout = new CancellationTokenSource(SetupTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
-        SwarmTask? task = null;
+        RelayClient? task = null;
         try
         {
             if (!TryCount(from.ToString(), MaxConnectionsPerTask, counted))
@@ -79,7 +77,7 @@ internal sealed class BuiltInRelay(
             }
 
             task = await findTask(from, either.Token);
-            if (task is null || !SkepLabels.Of(task).Used.Contains(to.Service))
+            if (task is null || !task.Services.Contains(to.Service.Name))
             {
                 return Close(
                     RelayResult.Denied,
@@ -90,18 +88,18 @@ internal sealed class BuiltInRelay(
             }
 
             if (to.Service == BuiltInService.Coordination
-                && !TryCount($"{task.Id} {to.Service.Name}", MaxCoordinationConnectionsPerTask, counted))
+                && !TryCount($"{task.TaskId} {to.Service.Name}", MaxCoordinationConnectionsPerTask, counted))
             {
                 return Close(
                     RelayResult.Limited,
                     $"it has {MaxCoordinationConnectionsPerTask} connections to coordination, the limit for one task; share a client");
             }
 
-            return TryCount(task.Id, MaxConnectionsPerTask, counted)
-                ? await connect(to, task.Id, either.Token)
+            return TryCount(task.TaskId, MaxConnectionsPerTask, counted)
+                ? await connect(to, task.TaskId, either.Token)
                 : Close(RelayResult.Limited, $"it has {MaxConnectionsPerTask} connections, the limit for one task");
         }
-        catch (Exception e) when (!ct.IsCancellationRequested && e is (IOException or TaskTemporaryException or OperationCanceledException))
+        catch (Exception e) when (!ct.IsCancellationRequested && e is (IOException or OperationCanceledException))
         {
             string cause = timeout.IsCancellationRequested ? $"no response within {SetupTimeout.TotalSeconds} s" : e.Message;
             return Close(RelayResult.Failed, task is null ? $"cannot get its task from the engine: {cause}" : cause);
@@ -109,7 +107,7 @@ internal sealed class BuiltInRelay(
 
         Stream? Close(RelayResult result, string reason)
         {
-            reports.Closed(from, to.Service, result, task is null ? reason : $"task {ObjectNames.Of(task)}: {reason}");
+            reports.Closed(from, to.Service, result, task is null ? reason : $"task {task.Name}: {reason}");
             return null;
         }
     }

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
-using Skep.Identity;
 using Skep.Identity.Tls;
 using Skep.Linux;
 using Skep.Networking.Model;
@@ -12,12 +11,12 @@ using Skep.V1;
 namespace Skep.Node.Relay;
 
 /// <summary>
-/// Connects to the managers and brokers that serve built-in services, with this node's certificate. Records never pass through a manager,
+/// Connects to the managers and brokers that serve built-in services. Records never pass through a manager,
 /// and the list of brokers is fetched only when none of the known ones responds, so streams work while no manager is reachable.
 /// </summary>
 /// <param name="managers">Returns the managers' current addresses.</param>
 [SuppressMessage("Reliability", "CA1001", Justification = "A semaphore without a wait handle needs no disposal.")]
-internal sealed class BuiltInServers(NodeIdentitySource identity, Func<IReadOnlyList<string>> managers, Random random, TimeProvider time)
+internal sealed class BuiltInServers(RelayDialer dialer, Func<IReadOnlyList<string>> managers, Random random, TimeProvider time)
 {
     private const int MaxListBytes = 4 * 1024 * 1024;
     private static readonly TimeSpan MinRefreshPeriod = TimeSpan.FromSeconds(1);
@@ -29,7 +28,7 @@ internal sealed class BuiltInServers(NodeIdentitySource identity, Func<IReadOnly
     private readonly Failover _toBrokers = new(new Random(random.Next()), time);
     private readonly SemaphoreSlim _refreshing = new(1);
     private volatile StreamsRecords _brokers = new();
-    private (long At, string? Error)? _refresh;
+    private (long At, IOException? Error)? _refresh;
 
     /// <summary>Opens a stream that carries the bytes of a task's connection.</summary>
     /// <exception cref="IOException">No server accepts it; the message says why.</exception>
@@ -49,7 +48,10 @@ internal sealed class BuiltInServers(NodeIdentitySource identity, Func<IReadOnly
         {
             if (await RefreshAsync(taskId, ct) is { } error)
             {
-                throw new IOException(known.Records.Count == 0 ? error : $"{e.Message}; {error}", e);
+                string reasons = known.Records.Count == 0 ? error.Message : $"{e.Message}; {error.Message}";
+                throw e is EarlierServerException || error.InnerException is EarlierServerException
+                    ? new EarlierServerException(reasons)
+                    : new IOException(reasons, e);
             }
 
             if (_brokers.Equals(known))
@@ -90,7 +92,7 @@ internal sealed class BuiltInServers(NodeIdentitySource identity, Func<IReadOnly
             : throw new IOException("no manager is known yet");
 
         async Task<Stream> RequestAsync(string address, CancellationToken token) => await StartAsync(
-            await RelayStream.DialAsync(identity, address, token), stream => RelayProtocol.RequestAsync(stream, service, taskId, token));
+            await dialer.Manager(address, token), stream => RelayProtocol.RequestAsync(stream, service, taskId, token));
     }
 
     private Task<Stream> ConnectBrokerAsync(StreamsRecords brokers, int? id, CancellationToken ct)
@@ -108,17 +110,17 @@ internal sealed class BuiltInServers(NodeIdentitySource identity, Func<IReadOnly
     private async Task<Stream> DialAsync(BrokerInfo broker, CancellationToken ct) => broker.Start.Level < StreamsLevel.Second
         ? throw new IOException($"it does not support skep.uses; upgrade node {broker.NodeId} to Skep 0.3 or later")
         : await StartAsync(
-            await BrokerStream.DialAsync(identity, broker.NodeId, broker.Start.PeersAddress, ct), stream => Hello.SendAsync(stream, ct));
+            await dialer.Broker(broker.NodeId, broker.Start.PeersAddress, ct), stream => Hello.SendAsync(stream, ct));
 
     // Returns why it failed, or null. Callers within one period share the result.
-    private async Task<string?> RefreshAsync(string taskId, CancellationToken ct)
+    private async Task<IOException?> RefreshAsync(string taskId, CancellationToken ct)
     {
         await _refreshing.WaitAsync(ct);
         try
         {
             if (_refresh is not { } last || time.GetElapsedTime(last.At) >= MinRefreshPeriod)
             {
-                string? error = await FetchAsync(taskId, ct);
+                IOException? error = await FetchAsync(taskId, ct);
                 _refresh = last = (time.GetTimestamp(), error);
             }
 
@@ -130,7 +132,7 @@ internal sealed class BuiltInServers(NodeIdentitySource identity, Func<IReadOnly
         }
     }
 
-    private async Task<string?> FetchAsync(string taskId, CancellationToken ct)
+    private async Task<IOException?> FetchAsync(string taskId, CancellationToken ct)
     {
         try
         {
@@ -140,7 +142,7 @@ internal sealed class BuiltInServers(NodeIdentitySource identity, Func<IReadOnly
         }
         catch (Exception e) when (e is IOException or InvalidProtocolBufferException)
         {
-            return $"cannot get the list of brokers: {e.Message}";
+            return new IOException($"cannot get the list of brokers: {e.Message}", e);
         }
     }
 }

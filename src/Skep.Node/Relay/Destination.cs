@@ -10,6 +10,8 @@ internal sealed record Destination(BuiltInService Service, int? Broker = null)
     /// <summary>A broker's port is this plus its ID.</summary>
     public const ushort BrokerBasePort = 10_000;
 
+    public int Port => BrokerBasePort + Broker ?? Service.Port;
+
     /// <summary>The destination of a port; null if it has none.</summary>
     public static Destination? Of(int port) => port is > BrokerBasePort and <= IPEndPoint.MaxPort
         ? new(BuiltInService.Streams, port - BrokerBasePort)

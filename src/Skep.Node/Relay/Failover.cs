@@ -46,7 +46,10 @@ internal sealed class Failover(Random random, TimeProvider time)
                 else if (waits.Count == 0)
                 {
                     Avoid(order);
-                    throw new IOException(string.Join("; ", order.Zip(attempts, Describe).Order(StringComparer.Ordinal)));
+                    string reasons = string.Join("; ", order.Zip(attempts, Describe).Order(StringComparer.Ordinal));
+                    throw attempts.Exists(static a => a.Exception?.InnerException is EarlierServerException)
+                        ? new EarlierServerException(reasons)
+                        : new IOException(reasons);
                 }
 
                 await Task.WhenAny(waits);

@@ -37,8 +37,9 @@ public static class NodeServices
     internal static IEnumerable<string> TaskEnvironment(ParseResult flags) => All.SelectMany(s => s.TaskEnvironment(flags));
 
     /// <summary>Creates the enabled services that run on every node, one at a time.</summary>
+    /// <remarks>In reverse, because the traffic process waits for the router, and a broker may take long to open its logs.</remarks>
     internal static IEnumerable<INodeService> CreateOnNode(NodeContext node) =>
-        All.Select(s => s.CreateOnNode(node)).OfType<INodeService>();
+        Enumerable.Reverse(All).Select(s => s.CreateOnNode(node)).OfType<INodeService>();
 
     /// <summary>Creates the services of a node that becomes a manager.</summary>
     /// <exception cref="NodeStartException">A flag is invalid.</exception>

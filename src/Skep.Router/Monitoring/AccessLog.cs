@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Text;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Win32.SafeHandles;
+using Skep.Linux;
 
 namespace Skep.Router.Monitoring;
 
@@ -16,24 +18,24 @@ internal sealed class AccessLog : IAsyncDisposable
 
     private static readonly TimeSpan BatchPause = TimeSpan.FromMilliseconds(50), StopTimeout = TimeSpan.FromSeconds(2);
 
-    private static readonly FileStreamOptions Appending =
-        new() { Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.ReadWrite, UnixCreateMode = Mode };
-
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private readonly string _path;
+    private readonly Func<string, SafeFileHandle> _open;
     private readonly RouterLog _log;
     private readonly Task _writing;
     private int _queuedChars;
     private volatile bool _hasOverflowed;
 
-    public AccessLog(string path, RouterLog log)
+    public AccessLog(string path, Func<string, SafeFileHandle> open, RouterLog log)
     {
-        (_path, _log) = (path, log);
+        (_path, _open, _log) = (path, open, log);
         _writing = Task.Run(WriteAsync);
     }
 
     /// <summary>Why lines are being lost; null if none are.</summary>
     public string? Problem { get; private set; }
+
+    public static SafeFileHandle Open(string path) => Descriptors.OpenForAppending(path, Mode);
 
     public void Add(in RequestRecord request, HttpContext http)
     {
@@ -96,7 +98,8 @@ internal sealed class AccessLog : IAsyncDisposable
         (bool hasOverflowed, _hasOverflowed) = (_hasOverflowed, false);
         try
         {
-            using var file = new FileStream(_path, Appending);
+            using SafeFileHandle handle = _open(_path);
+            using var file = new FileStream(handle, FileAccess.Write, bufferSize: 0);
             file.Write(Encoding.ASCII.GetBytes(batch.ToString()));
             return hasOverflowed ? $"the access log {_path} loses lines, because its disk is too slow" : null;
         }

@@ -13,6 +13,8 @@ internal sealed class ConnectionLimit(RouterOptions options, RouterMetrics metri
     private readonly Lock _gate = new();
     private readonly LinkedList<ClientConnection> _oldestFirst = [];
 
+    public int Count => _oldestFirst.Count;
+
     public async Task RunAsync(ConnectionContext connection, bool isTls, ConnectionDelegate next)
     {
         var place = new LinkedListNode<ClientConnection>(new ClientConnection(connection, isTls, _trustedProxies));

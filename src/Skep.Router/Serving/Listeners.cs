@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -10,7 +9,9 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Skep.Router.Forwarding;
 using Skep.Router.Monitoring;
 using Skep.Router.Tls;
@@ -19,10 +20,11 @@ using Yarp.ReverseProxy.Forwarder;
 namespace Skep.Router.Serving;
 
 /// <summary>Kestrel, with the router's two listeners and its limits.</summary>
-internal sealed class Listeners : IAsyncDisposable
+internal sealed class Listeners : IConnectionListenerFactory, IAsyncDisposable
 {
-    private const int Backlog = 4_096;
     private const int ReadAheadBytes = 128 * 1024;
+
+    private static readonly TimeSpan DrainCheckPeriod = TimeSpan.FromMilliseconds(100);
 
     private readonly RouterOptions _options;
     private readonly CertificateTable _certificates;
@@ -30,6 +32,8 @@ internal sealed class Listeners : IAsyncDisposable
     private readonly ConnectionLimit _connections;
     private readonly KestrelDiagnostics _diagnostics;
     private readonly WebApplication _app;
+    private readonly List<SharedListener> _bound = [];
+    private volatile bool _isDraining;
     private IServer? _server;
     private ListenOptions? _http;
     private ListenOptions? _https;
@@ -43,15 +47,8 @@ internal sealed class Listeners : IAsyncDisposable
         // The application only builds Kestrel and the forwarder; it is never started.
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = "/" });
         builder.Services.AddSingleton<ILoggerFactory>(_diagnostics).AddSingleton<IMeterFactory>(_diagnostics).AddHttpForwarder();
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure).UseSockets(static sockets =>
-        {
-            sockets.Backlog = Backlog;
-            sockets.MaxReadBufferSize = ReadAheadBytes;
-            sockets.CreateBoundListenSocket = Bind;
-
-            // It saves two thread switches per request, and is safe because nothing here blocks.
-            sockets.UnsafePreferInlineScheduling = true;
-        });
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure);
+        builder.Services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(this);
         _app = builder.Build();
         Forwarder = _app.Services.GetRequiredService<IHttpForwarder>();
     }
@@ -61,6 +58,9 @@ internal sealed class Listeners : IAsyncDisposable
     public IPEndPoint? HttpAddress => _http?.IPEndPoint;
 
     public IPEndPoint? HttpsAddress => _https?.IPEndPoint;
+
+    /// <summary>Whether each connection must end with its next response.</summary>
+    public bool IsDraining => _isDraining;
 
     public async Task StartAsync(IHttpApplication<Relay> application, CancellationToken ct)
     {
@@ -72,6 +72,22 @@ internal sealed class Listeners : IAsyncDisposable
         }
     }
 
+    /// <summary>Stops accepting, and waits for the open connections.</summary>
+    public async Task DrainAsync(CancellationToken ct)
+    {
+        _isDraining = true;
+        await Task.WhenAll(_bound.Select(listener => listener.UnbindAsync(ct).AsTask()));
+
+        // Kestrel closes idle connections at once, which loses a request that is on its way. Busy clients leave by themselves first.
+        long began = _options.Time.GetTimestamp();
+        do
+        {
+            await Task.Delay(DrainCheckPeriod, _options.Time, ct);
+        }
+        while (_connections.Count > 0 && _options.Time.GetElapsedTime(began) < _options.Limits.HeaderTimeout);
+        await (_server?.StopAsync(ct) ?? Task.CompletedTask);
+    }
+
     public async ValueTask DisposeAsync()
     {
         using var timeout = new CancellationTokenSource(_options.Limits.StopTimeout);
@@ -80,23 +96,13 @@ internal sealed class Listeners : IAsyncDisposable
         _diagnostics.Dispose();
     }
 
-    private static Socket Bind(EndPoint address)
+    ValueTask<IConnectionListener> IConnectionListenerFactory.BindAsync(EndPoint endpoint, CancellationToken cancellationToken)
     {
-        Socket socket;
-        try
-        {
-            socket = SocketTransportOptions.CreateDefaultBoundListenSocket(address);
-        }
-        catch (SocketException e)
-        {
-            throw new IOException($"cannot listen on {address}: {e.Message}", e);
-        }
-
-        // Accepted sockets inherit these. They end the idle streams of clients that have disappeared, and keep NAT mappings alive.
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 15);
-        return socket;
+        // Inline scheduling saves two thread switches per request, and is safe because nothing here blocks.
+        var settings = new SocketConnectionFactoryOptions { MaxReadBufferSize = ReadAheadBytes, UnsafePreferInlineScheduling = true };
+        var listener = new SharedListener(_options.Listen((IPEndPoint)endpoint), new(settings, NullLogger.Instance));
+        _bound.Add(listener);
+        return new(listener);
     }
 
     private void UseProxyProtocol(ListenOptions listen)

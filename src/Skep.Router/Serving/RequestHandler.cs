@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
 using Microsoft.AspNetCore.Http;
@@ -34,6 +35,10 @@ internal sealed class RequestHandler(
         {
             var exchange = new Exchange(new DefaultHttpContext(contextFeatures), contextFeatures.GetRequiredFeature<ClientConnection>());
             container.HostContext = relay = new Relay(exchange, options.Time);
+        }
+        if (listeners.IsDraining)
+        {
+            contextFeatures.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         }
         relay.Exchange.Client.BeginRequest();
         relay.Exchange.StartedAt = options.Time.GetTimestamp();

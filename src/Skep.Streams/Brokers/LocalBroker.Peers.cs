@@ -15,7 +15,7 @@ internal sealed partial class LocalBroker
         : throw new IOException($"broker {broker} is not known here yet");
 
     /// <summary>Serves a connection from another broker until it ends.</summary>
-    /// <param name="nodeId">The node in the connection's certificate.</param>
+    /// <param name="nodeId">The node in the connection's certificate; empty for a relay, which is never a broker.</param>
     /// <param name="serveClient">Serves a client that the other broker proxies.</param>
     /// <param name="serveRelay">Serves a client that a node relays.</param>
     public async Task ServePeerAsync(

@@ -23,7 +23,8 @@ internal static class UninstallCommand
     private static readonly string[] StateFiles =
     [
         "certificates", "cloned", "manager-addresses", "managers-given-up", "packages", "processes", "raft", "raft-member", "restoring",
-        "state.json", "streams", "supervisor.lock", "supervisor.log", "supervisor.sock", "swarmd.lock", "upgrade", "worker",
+        "state.json", "streams", "supervisor.lock", "supervisor.log", "supervisor.sock", "swarmd.lock",
+        "router-certificates", "traffic.next.sock", "traffic.sock", "upgrade", "worker",
     ];
 
     public static Command Make(Func<Func<CancellationToken, Task>, CancellationToken, Task<int>> run)

@@ -21,6 +21,7 @@ internal sealed class ShopCluster(LanCluster cluster) : IAsyncDisposable
     {
         Assert.SkipWhen(Authority.WhyNot is not null, Authority.WhyNot ?? "");
         ShopFiles.Need();
+        Encrypted_traffic.NeedWireGuard();
         return LanCluster.StartAsync(
             3, static _ => ["--streams", "9092", "--coordination", "2181", "--router-http", ":80", "--router-https", ":443"], managers: 3);
     }

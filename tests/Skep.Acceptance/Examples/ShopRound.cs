@@ -28,6 +28,18 @@ internal sealed class ShopRound(LanCluster c, ShopCluster shop, Customers custom
         await StepAsync("back up and restore", RestoreAsync);
     }
 
+    /// <summary>What an administrator does to the cluster itself. No request may fail, even in an election.</summary>
+    public async Task MaintainAsync()
+    {
+        await StrictStepAsync("encrypt", () => shop.CtlAsync("cluster", "update", "default", "--encrypt-traffic"));
+        await StrictStepAsync("rotate the root CA", () => shop.CtlAsync("cluster", "rotate-ca"));
+        foreach (LanNode node in c.Nodes)
+        {
+            await StrictStepAsync($"restart {node.Name}", () => RestartAsync(node.Daemon));
+        }
+        await CheckOrdersAsync();
+    }
+
     private static string IdOf(string row) => row.Split('|')[0];
 
     private async Task StepAsync(string name, Func<Task> step)
@@ -50,6 +62,26 @@ internal sealed class ShopRound(LanCluster c, ShopCluster shop, Customers custom
             await customers.PlaceAsync(6);
             return customers.Failures.Count == 0;
         });
+    }
+
+    private async Task StrictStepAsync(string name, Func<Task> step)
+    {
+        output.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {name}, after {customers.Acknowledged.Length} orders");
+        await step();
+        await customers.PlaceAsync(3);
+        Assert.True(customers.Failures.Count == 0, $"requests failed in the step \"{name}\":\n{string.Join('\n', customers.Failures)}");
+    }
+
+    private async Task RestartAsync(Daemon daemon)
+    {
+        c.Skep.Ask(c.Nodes.First(node => node.Daemon != daemon).Daemon);
+        daemon.Signal(Posix.Terminate);
+        await daemon.EndedAsync();
+        await customers.PlaceAsync(3);
+        await c.Skep.ReturnAsync(daemon, 3);
+
+        // The next broker may stop only when this one has caught up.
+        await c.UntilAsync("all replicas are in sync", async () => (await c.Skep.CtlAsync("cluster", "status", "--check")).Exit == 0);
     }
 
     // Waits until further orders are acknowledged and all acknowledged ones are stored, and returns the rows.

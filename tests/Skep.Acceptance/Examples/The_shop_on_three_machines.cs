@@ -32,7 +32,9 @@ public sealed class The_shop_on_three_machines(ITestOutputHelper output)
             var customers = new Customers(shop.Routers);
             await using (customers)
             {
-                await RunRoundsAsync(c, new ShopRound(c, shop, customers, output));
+                var round = new ShopRound(c, shop, customers, output);
+                await RunRoundsAsync(c, round);
+                await round.MaintainAsync();
             }
 
             string total = $">{customers.Acknowledged.Length} sold";

@@ -15,6 +15,12 @@ public sealed class Encrypted_traffic
     private static readonly string[] On = ["cluster", "update", "default", "--encrypt-traffic"];
     private static readonly string[] Off = ["cluster", "update", "default", "--encrypt-traffic=false"];
 
+    internal static void NeedWireGuard()
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/wg"), "there is no wg (Debian: wireguard-tools)");
+        Assert.SkipUnless(File.Exists("/usr/bin/wireguard-go"), "there is no wireguard-go (Debian: wireguard-go)");
+    }
+
     [Fact]
     public async Task Is_turned_on_and_off_without_a_lost_request_and_never_leaves_in_plain_text()
     {
@@ -139,8 +145,7 @@ public sealed class Encrypted_traffic
 
     private static Task<LanCluster> StartAsync(int nodes, int managers = 1)
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/wg"), "there is no wg (Debian: wireguard-tools)");
-        Assert.SkipUnless(File.Exists("/usr/bin/wireguard-go"), "there is no wireguard-go (Debian: wireguard-go)");
+        NeedWireGuard();
         return LanCluster.StartAsync(nodes, managers: managers);
     }
 

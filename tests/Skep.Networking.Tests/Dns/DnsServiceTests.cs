@@ -90,26 +90,38 @@ public sealed class DnsServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Can_be_started_again_after_its_port_was_in_use()
+    public void Can_bind_again_after_its_port_was_in_use()
     {
         // No other test binds this address, so the port stays free.
         using var other = new FakeResolver(IPAddress.Parse("127.0.7.53"), closed: true);
-        await using var service = new DnsService(other.Address, _server.Time, _server.Log, () => []);
-        Assert.Equal(SocketError.AddressAlreadyInUse, Assert.Throws<SocketException>(service.Start).SocketErrorCode);
+        Assert.Equal(SocketError.AddressAlreadyInUse, Assert.Throws<SocketException>(() => new DnsSockets(other.Address)).SocketErrorCode);
 
         other.Udp.Dispose();
-        service.Start();
-        service.Start();
+        using var sockets = new DnsSockets(other.Address);
 
-        Assert.Equal(other.Address, service.LocalEndPoint);
+        Assert.Equal(other.Address, sockets.Tcp.LocalEndPoint);
     }
 
     [Fact]
-    public async Task Does_not_share_its_port_with_a_second_server()
-    {
-        await using var second = new DnsService(_server.Service.LocalEndPoint!, _server.Time, _server.Log, () => []);
+    public void Does_not_share_its_port_with_a_second_server() =>
+        Assert.Throws<SocketException>(() => new DnsSockets(_server.Service.LocalEndPoint!));
 
-        Assert.Throws<SocketException>(second.Start);
+    [Fact]
+    public async Task Leaves_its_sockets_working_for_its_successor()
+    {
+        static Socket Share(Socket socket) => Linux.Descriptors.ToSocket(Linux.Descriptors.Duplicate(socket.SafeHandle));
+        await using var next = new DnsService(_server.Time, _server.Log, () => []);
+        next.PutClient(Entries.Client("a", Entries.On("net", DnsTestServer.ClientA)));
+        next.Put(Entries.Service("net", "web", ["127.0.7.3"]));
+        using var shared = new DnsSockets(Share(_server.Sockets.Tcp), Share(_server.Sockets.Udp), Share(_server.Sockets.IsolatedUdp));
+        next.Start(shared);
+        using DnsTestConnection udp = _server.Connect();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _server.Service.DrainAsync(new(canceled: true)));
+        await _server.Service.DisposeAsync();
+
+        udp.Send(Query("web"));
+        Assert.Equal(["127.0.7.3"], (await udp.ResponseAsync()).Records);
     }
 
     [Fact]
@@ -176,6 +188,5 @@ public sealed class DnsServiceTests : IAsyncDisposable
 
         Assert.Null(await tcp.ReceiveAsync());
         Assert.Empty(_server.Log.Lines);
-        Assert.Throws<ObjectDisposedException>(_server.Service.Start);
     }
 }

@@ -13,18 +13,17 @@ internal sealed class DnsTestServer : IAsyncDisposable
 
     public DnsTestServer()
     {
-        Service = new(new(IPAddress.Loopback, 0), Time, Log, () => Resolvers);
+        Service = new(Time, Log, () => Resolvers);
         Service.PutClient(Client("a", On("net", ClientA)));
         Service.PutClient(Client("b", On("net", ClientB)));
         Service.Put(Entries.Service("net", "web", ["127.0.7.2", "fd00:1::2"]));
-        OnFreePort(() =>
-        {
-            Service.Start();
-            return Service;
-        });
+        Sockets = OnFreePort(static () => new DnsSockets(new(IPAddress.Loopback, 0)));
+        Service.Start(Sockets);
     }
 
     public DnsService Service { get; }
+
+    public DnsSockets Sockets { get; }
 
     public FakeTimeProvider Time { get; } = new();
 

@@ -1,8 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Skep.Networking.Tests.Dns;
 using Skep.V1;
 
 namespace Skep.Networking.Tests.Routing;
@@ -13,6 +11,8 @@ public sealed class A_router_without_a_data_path : IDisposable
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("skep-network-");
     private readonly List<string> _calls = [];
+    private readonly RouteConnector _connector = new(Task.Run, TimeProvider.System);
+    private string? _problem;
     private ulong _index;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -27,31 +27,26 @@ public sealed class A_router_without_a_data_path : IDisposable
             await ApplyAsync(before, new() { Complete = true, Put = { Routes, Wanted.Sample.Node(1) } });
             await ApplyAsync(before, new() { Put = { Entry("one", "other") } });
         }
-        await using NodeNetwork network = Create();
+        _calls.Clear();
+        await using NodeNetwork network = Start();
 
-        using (network.WatchRoutes(Record))
-        {
-            network.Start();
-            await ApplyAsync(network, new() { Put = { Wanted.Sample.Node(2), Routes } });
-            await ApplyAsync(network, new() { Complete = true, Put = { Routes, Entry("two", "other") } });
-        }
-        await ApplyAsync(network, new() { Removed = { "two" } });
+        await ApplyAsync(network, new() { Put = { Wanted.Sample.Node(2), Routes } });
+        await ApplyAsync(network, new() { Complete = true, Put = { Routes, Entry("two", "other") } });
 
-        Assert.Equal(["put routes,one; removed ", "put two; removed one"], _calls);
+        Assert.Equal(["put routes", "put one", "remove one", "put two"], _calls);
     }
 
     [Fact]
     public async Task Does_not_keep_an_update_from_the_node_when_it_fails()
     {
-        var log = new KeptLog();
-        await using NodeNetwork network = Start(log);
-        using IDisposable watch = network.WatchRoutes(static (put, _) => Assert.Empty(put));
+        _problem = "it does not respond";
+        await using NodeNetwork network = Start();
 
         await ApplyAsync(network, new() { Complete = true, Put = { Entry("here", "self"), Entry("there", "other") } });
 
         Assert.True(network.IsRouted("here"));
         Assert.False(network.IsRouted("there"));
-        Assert.Contains(log.Lines, static line => line.Contains("The router failed to apply", StringComparison.Ordinal));
+        Assert.Equal(_problem, Assert.Single(network.Statistics.Problems).Text);
     }
 
     [Fact]
@@ -79,7 +74,7 @@ public sealed class A_router_without_a_data_path : IDisposable
         EndpointEntry entry = new(Entry("web", node)) { RouteTask = { HostAddress = "127.0.0.2" } };
         await ApplyAsync(network, new() { Complete = true, Put = { entry } });
 
-        await using Stream stream = await network.ConnectAsync(entry.RouteTask, ((IPEndPoint)process.LocalEndpoint).Port, Ct);
+        await using Stream stream = await _connector.ConnectAsync(entry.RouteTask, ((IPEndPoint)process.LocalEndpoint).Port, Ct);
 
         using Socket accepted = await process.AcceptSocketAsync(Ct);
         Assert.True(((NetworkStream)stream).Socket.NoDelay);
@@ -94,7 +89,7 @@ public sealed class A_router_without_a_data_path : IDisposable
         await ApplyAsync(network, new() { Complete = true, Put = { Entry("web", "self") } });
 
         IOException e = await Assert.ThrowsAsync<IOException>(
-            async () => await network.ConnectAsync(Entry("web", "self").RouteTask, 80, Ct));
+            async () => await _connector.ConnectAsync(Entry("web", "self").RouteTask, 80, Ct));
 
         Assert.Equal("the task is not running, or has no network", e.Message);
     }
@@ -110,11 +105,10 @@ public sealed class A_router_without_a_data_path : IDisposable
         await waiting.ConnectAsync(IPAddress.Loopback, port, Ct);
         Assert.True(listener.Poll(TimeSpan.FromSeconds(30), SelectMode.SelectRead));
         var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider();
-        await using var network = new NodeNetwork(
-            new() { Directory = _directory.FullName, NodeId = () => "self", Time = time }, NullLogger.Instance);
+        var connector = new RouteConnector(Task.Run, time);
 
-        Task connecting = network.ConnectAsync(new() { NodeId = "other", HostAddress = "127.0.0.1" }, port, Ct).AsTask();
-        time.Advance(NodeNetwork.ConnectTimeout);
+        Task connecting = connector.ConnectAsync(new() { NodeId = "other", HostAddress = "127.0.0.1" }, port, Ct).AsTask();
+        time.Advance(RouteConnector.ConnectTimeout);
 
         IOException e = await Assert.ThrowsAsync<IOException>(() => connecting);
         Assert.StartsWith($"connecting to port {port} timed out after 4 s", e.Message, StringComparison.Ordinal);
@@ -123,18 +117,22 @@ public sealed class A_router_without_a_data_path : IDisposable
     private static EndpointEntry Entry(string taskId, string nodeId) =>
         new() { Key = taskId, RouteTask = new() { TaskId = taskId, NodeId = nodeId } };
 
-    private void Record(IReadOnlyCollection<EndpointEntry> put, IReadOnlyCollection<string> removed) =>
-        _calls.Add($"put {string.Join(',', put.Select(static e => e.Key))}; removed {string.Join(',', removed)}");
+    private Task<string?> ServeAsync(TrafficChanges changes)
+    {
+        _calls.AddRange(changes.Items.Where(static item => item.Kind == TrafficItem.Types.Kind.Route)
+            .Select(static item => $"{(item.Entry is null ? "remove" : "put")} {item.Key}"));
+        _connector.Paths = changes.Paths!;
+        return Task.FromResult(_problem);
+    }
 
     private Task ApplyAsync(NodeNetwork network, EndpointUpdate update) =>
         network.ApplyAsync(new(update) { Version = new() { Index = ++_index } }, Ct);
 
-    private NodeNetwork Create(ILogger? logger = null) =>
-        new(new() { Directory = _directory.FullName, NodeId = () => "self" }, logger ?? NullLogger.Instance);
-
-    private NodeNetwork Start(ILogger? logger = null)
+    private NodeNetwork Start()
     {
-        NodeNetwork network = Create(logger);
+        var network = new NodeNetwork(
+            new() { Directory = _directory.FullName, NodeId = () => "self", IsRouter = true, ServeTraffic = ServeAsync },
+            NullLogger.Instance);
         network.Start();
         return network;
     }

@@ -14,12 +14,20 @@ internal sealed class NodeProcess(Namespace machine, string nodeId, string addre
 {
     public const string Argument = "--node-network";
 
+    private static readonly RouteConnector Connector = new(Task.Run, TimeProvider.System);
+
     private readonly Process _child =
         machine.Start(Path.Combine(AppContext.BaseDirectory, "Skep.Networking.Tests"), Argument, nodeId, address, directory);
 
     public static async Task<int> RunAsync(string nodeId, string address, string directory)
     {
-        await using var network = new NodeNetwork(new() { Directory = directory, NodeId = () => nodeId }, NullLogger.Instance);
+        static Task<string?> ServeAsync(TrafficChanges changes)
+        {
+            Connector.Paths = changes.Paths!;
+            return Task.FromResult<string?>(null);
+        }
+        await using var network = new NodeNetwork(
+            new() { Directory = directory, NodeId = () => nodeId, IsRouter = true, ServeTraffic = ServeAsync }, NullLogger.Instance);
         network.DataPath = new(IPAddress.Parse(address), DataPath.DefaultPort, "eth0", 1500);
         while (await Console.In.ReadLineAsync() is { } line)
         {
@@ -76,7 +84,7 @@ internal sealed class NodeProcess(Namespace machine, string nodeId, string addre
                 try
                 {
                     int port = int.Parse(argument, CultureInfo.InvariantCulture);
-                    using var reader = new StreamReader(await network.ConnectAsync(RouteTaskEntry.Parser.ParseFrom(message), port, ct));
+                    using var reader = new StreamReader(await Connector.ConnectAsync(RouteTaskEntry.Parser.ParseFrom(message), port, ct));
                     return (await reader.ReadToEndAsync(ct)).Split('\n')[^1];
                 }
                 catch (IOException e)

@@ -68,8 +68,8 @@ public sealed class RoutePlanTests
     {
         RouteTaskEntry task = new(RouteTask(2, node: 1, 80).RouteTask) { HostAddress = "192.0.2.11" };
 
-        Assert.Equal([new(RouteAddress.Of("task2", 80), Marks.ViaPeer + 101)], RoutePlan.TargetsOf(State(Node(1)).View, task, 80));
-        Assert.Equal([new(IPEndPoint.Parse("192.0.2.11:80"))], RoutePlan.TargetsOf(State().View, task, 80));
+        Assert.Equal([new(RouteAddress.Of("task2", 80), Marks.ViaPeer + 101)], TargetsOf(State(Node(1)), task, 80));
+        Assert.Equal([new(IPEndPoint.Parse("192.0.2.11:80"))], TargetsOf(State(), task, 80));
     }
 
     [Theory]
@@ -82,8 +82,14 @@ public sealed class RoutePlanTests
         WantedState state = State(Node(1));
         state.SetDataPath(ownAddress is null ? null : Sample.Path with { Address = IPAddress.Parse(ownAddress) });
 
-        IOException e = Assert.Throws<IOException>(() => RoutePlan.TargetsOf(state.View, RouteTask(2, node).RouteTask, port));
+        IOException e = Assert.Throws<IOException>(() => TargetsOf(state, RouteTask(2, node).RouteTask, port));
 
         Assert.StartsWith(expected, e.Message, StringComparison.Ordinal);
+    }
+
+    private static RouteTarget[] TargetsOf(WantedState state, RouteTaskEntry task, int port)
+    {
+        state.Change(null, new() { Key = task.TaskId, RouteTask = task });
+        return RoutePlan.TargetsOf(RoutePlan.PathsOf(state.View), task, port);
     }
 }

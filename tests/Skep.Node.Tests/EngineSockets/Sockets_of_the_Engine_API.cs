@@ -134,7 +134,7 @@ public sealed class Sockets_of_the_Engine_API : IAsyncLifetime
     public async Task A_relay_gets_the_read_only_API_only_while_its_node_has_a_task_with_the_label()
     {
         await StartManagerAsync();
-        var servers = new BuiltInServers(_identity, () => [_options.RemoteApi], new Random(1), TimeProvider.System);
+        var servers = new BuiltInServers(RelayDialer.As(_identity), () => [_options.RemoteApi], new Random(1), TimeProvider.System);
         await AddTaskAsync("ended", _identity.Current.NodeId, TaskState.Failed);
         await AddTaskAsync("elsewhere", "another-node", TaskState.Running);
         Assert.EndsWith(

@@ -7,11 +7,11 @@ namespace Skep.Node.Tests.Metrics;
 public sealed class NetworkMetricsTests
 {
     [Fact]
-    public void Problems_are_counted_by_kind_and_queries_by_result()
+    public void Problems_are_counted_by_kind()
     {
         using var meter = new Meter("test");
         NetworkProblem[] problems = [new(NetworkProblemKind.Port, "80"), new(NetworkProblemKind.Port, "81")];
-        NetworkMetrics.Add(meter, () => new(7, 8, 9, problems, new(1, 2, 3, 4, 5, 6)));
+        NetworkMetrics.Add(meter, () => new(7, 8, 9, problems));
         List<string> series = [];
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
@@ -30,7 +30,7 @@ public sealed class NetworkMetricsTests
         Assert.All(
             [
                 "skep.network.problems[kind, port] 2", "skep.network.problems[kind, kernel] 0", "skep.network.table_index 7",
-                "skep.network.table_entries 8", "skep.network.repairs 9", "skep.dns.queries[result, forwarded] 2",
+                "skep.network.table_entries 8", "skep.network.repairs 9",
             ],
             expected => Assert.Contains(expected, series));
     }

@@ -6,6 +6,7 @@ using Skep.Node.DataPlane;
 using Skep.Node.Metrics;
 using Skep.Node.Relay;
 using Skep.Node.Services;
+using Skep.Router;
 using Skep.Streams.Monitoring;
 
 namespace Skep.Node.Tests.Metrics;
@@ -81,6 +82,8 @@ public sealed partial class The_reference_of_metrics
         // These need root, or a process of their own.
         using Meter dataPlane = DataPlaneMetrics.Of(null!, TimeProvider.System);
         new RelayReports(TimeProvider.System, NullLogger.Instance).AddMetrics(dataPlane);
+        await using var router =
+            new HttpRouter(new() { Connect = null!, Time = TimeProvider.System, Meter = dataPlane }, NullLoggerFactory.Instance);
 
         await RunNodeAsync(IsComplete, ct);
         return [.. found.Values];

@@ -2,13 +2,12 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
-using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Time.Testing;
-using Skep.Agent.Executors;
 using Skep.Api;
 using Skep.Linux;
 using Skep.Node.Relay;
 using Skep.Specs.Labels;
+using Skep.V1;
 
 namespace Skep.Node.Tests.Relay;
 
@@ -22,7 +21,7 @@ public sealed class Connections_of_containers : IDisposable
     private readonly Channel<(Destination To, Socket Socket)> _servers = Channel.CreateUnbounded<(Destination, Socket)>();
     private readonly RelayReports _reports;
     private BuiltInRelay _relay;
-    private Func<CancellationToken, Task<SwarmTask?>> _engine = static _ => Task.FromResult<SwarmTask?>(Using("streams"));
+    private Func<CancellationToken, Task<RelayClient?>> _engine = static _ => Task.FromResult<RelayClient?>(Using("streams"));
     private string? _serverError;
 
     public Connections_of_containers()
@@ -33,14 +32,6 @@ public sealed class Connections_of_containers : IDisposable
     }
 
     private static CancellationToken Canceled => TestContext.Current.CancellationToken;
-
-    public static SwarmTask Using(string services) => new()
-    {
-        Id = "t1",
-        Slot = 1,
-        ServiceAnnotations = new() { Name = "app", Labels = { ["skep.uses"] = services } },
-        SpecVersion = LabelLevel.Record(1, SkepLabels.Level),
-    };
 
     public void Dispose()
     {
@@ -54,7 +45,7 @@ public sealed class Connections_of_containers : IDisposable
     [InlineData(2181, "coordination", null)]
     public async Task Reach_the_service_of_their_port_and_get_the_response_after_a_half_close(int port, string service, int? broker)
     {
-        _engine = static _ => Task.FromResult<SwarmTask?>(Using("streams,coordination"));
+        _engine = static _ => Task.FromResult<RelayClient?>(Using("streams,coordination"));
         byte[] request = new byte[1_000_000];
         new Random(1).NextBytes(request);
         (Socket client, Task served) = await ConnectAsync(port);
@@ -92,16 +83,6 @@ public sealed class Connections_of_containers : IDisposable
         Assert.Equal([$"{service} denied 2"], Metrics());
     }
 
-    [Fact]
-    public async Task Are_denied_if_the_label_was_not_admitted()
-    {
-        _engine = static _ => Task.FromResult<SwarmTask?>(new SwarmTask(Using("streams")) { SpecVersion = new() { Index = 7 } });
-
-        await AssertClosedAsync(9092);
-
-        Assert.Equal(["streams denied 1"], Metrics());
-    }
-
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("127.0.0.2")]
@@ -126,7 +107,7 @@ public sealed class Connections_of_containers : IDisposable
     public async Task To_coordination_leave_most_of_the_nodes_limit_to_other_tasks()
     {
         _relay = new BuiltInRelay((_, ct) => _engine(ct), ConnectServerAsync, _reports, _time);
-        _engine = static _ => Task.FromResult<SwarmTask?>(Using("streams,coordination"));
+        _engine = static _ => Task.FromResult<RelayClient?>(Using("streams,coordination"));
         List<Socket> open = [];
         foreach (int port in Enumerable.Repeat(2181, 20).Append(9092))
         {
@@ -146,7 +127,7 @@ public sealed class Connections_of_containers : IDisposable
     {
         _serverError = "no broker is running";
         await AssertClosedAsync(9092);
-        _engine = static _ => throw new TaskTemporaryException("the socket does not exist");
+        _engine = static _ => throw new IOException("the socket does not exist");
         await AssertClosedAsync(9092, "127.0.0.2");
 
         Assert.Equal(
@@ -162,7 +143,7 @@ public sealed class Connections_of_containers : IDisposable
     [Fact]
     public async Task Do_not_wait_forever_for_a_frozen_engine()
     {
-        _engine = static ct => new TaskCompletionSource<SwarmTask?>().Task.WaitAsync(ct);
+        _engine = static ct => new TaskCompletionSource<RelayClient?>().Task.WaitAsync(ct);
         (Socket client, Task served) = await ConnectAsync(9092);
 
         _time.Advance(BuiltInRelay.SetupTimeout);
@@ -187,6 +168,8 @@ public sealed class Connections_of_containers : IDisposable
         Assert.Equal(2 * RelayReports.MaxLines, _log.Lines.Count);
         Assert.Equal(["streams denied 400"], Metrics());
     }
+
+    private static RelayClient Using(string services) => new() { TaskId = "t1", Name = "app.1.t1", Services = { services.Split(',') } };
 
     private static async Task<byte[]> ReadToEndAsync(Socket socket)
     {

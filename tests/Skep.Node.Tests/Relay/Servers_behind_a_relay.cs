@@ -5,7 +5,9 @@ using System.Net.Sockets;
 using System.Text;
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
+using Skep.Api;
 using Skep.Identity;
+using Skep.Identity.Certificates;
 using Skep.Identity.Files;
 using Skep.Identity.Keys;
 using Skep.Identity.Tls;
@@ -34,7 +36,8 @@ public sealed class Servers_behind_a_relay : IAsyncLifetime
     private readonly StateDirectory _state;
     private readonly NodeKeyFile _keys;
     private readonly NodeIdentitySource _identity;
-    private readonly BuiltInServers _servers;
+    private RelayCredential _credential;
+    private BuiltInServers _servers;
     private ManagerHost? _manager;
 
     public Servers_behind_a_relay()
@@ -43,7 +46,8 @@ public sealed class Servers_behind_a_relay : IAsyncLifetime
         _keys = new NodeKeyFile(_state, TimeProvider.System);
         _identity = new NodeIdentitySource(ClusterBootstrap.Found(_state, _keys, TimeProvider.System));
         _keys.WriteDataKeys(DataKeys.Generate());
-        _servers = new BuiltInServers(_identity, () => _managers, new Random(1), TimeProvider.System);
+        _credential = RelayCredential.Issue(_identity.Current);
+        _servers = ServersWith(RelayDialer.With(() => (_identity.Current.Root, _credential)));
     }
 
     private CancellationToken Canceled => _timeout.Token;
@@ -165,6 +169,9 @@ public sealed class Servers_behind_a_relay : IAsyncLifetime
         await using TcpServer released = Serve(SslApplicationProtocol.Http2, static _ => Task.CompletedTask);
         _managers.Add(released.Endpoint.ToString());
 
+        await Assert.ThrowsAsync<EarlierServerException>(() => _servers.ConnectAsync(Coordination, "t1", Canceled));
+        await Assert.ThrowsAsync<EarlierServerException>(() => _servers.ConnectAsync(Streams, "t1", Canceled));
+        _servers = ServersWith(RelayDialer.As(_identity));
         Assert.Equal(
             $"manager {released.Endpoint}: it does not support skep.uses; upgrade it to Skep 0.3 or later",
             await RefusalAsync(Coordination));
@@ -181,11 +188,69 @@ public sealed class Servers_behind_a_relay : IAsyncLifetime
             await RelayProtocol.WriteAsync(relay, brokers.ToByteArray(), Canceled);
         });
         _managers.Add(manager.Endpoint.ToString());
+        _servers = ServersWith(RelayDialer.As(_identity));
 
         Assert.Equal("broker 4: it does not support skep.uses; upgrade node n4 to Skep 0.3 or later", await RefusalAsync(Streams));
     }
 
+    [Fact]
+    public async Task A_credential_of_another_cluster_is_refused()
+    {
+        await StartAsync("--streams", FreeAddress(), "--streams-peers", FreeAddress(), "--coordination", FreeAddress());
+        await (await ConnectBrokerAsync()).DisposeAsync();
+        var other = new StateDirectory(Path.Combine(_directory, "other"));
+        other.Create();
+
+        _credential = RelayCredential.Issue(ClusterBootstrap.Found(other, new(other, TimeProvider.System), TimeProvider.System));
+
+        Assert.Contains("is not valid for this cluster", await RefusalAsync(Coordination), StringComparison.Ordinal);
+        Assert.StartsWith("broker 1: ", await RefusalAsync(Streams), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_credential_opens_neither_the_Engine_API_nor_a_connection_between_brokers()
+    {
+        await StartAsync();
+        Assert.Contains("engine-api", (await Assert.ThrowsAsync<IOException>(() => _servers.ConnectEngineApiAsync(Canceled))).Message);
+
+        var accepted = new TaskCompletionSource<string>();
+        await using var broker = new TcpServer(
+            new IPEndPoint(IPAddress.Loopback, 0),
+            maxConnections: 1,
+            async (socket, ct) =>
+                accepted.SetResult((await BrokerStream.AcceptAsync(new(_identity), new NetworkStream(socket), ct)).NodeId),
+            static _ => { },
+            (_, e) => accepted.SetException(e));
+        await using Stream? relay = await RelayStream.TryDialAsync(
+            _identity.Current.Root, _credential, _identity.Current.NodeId, $"{broker.Endpoint}", Canceled);
+        Assert.Empty(await accepted.Task.WaitAsync(Canceled));
+    }
+
+    [Fact]
+    public async Task A_proof_that_one_server_has_received_is_useless_at_another()
+    {
+        using var proof = new MemoryStream(_credential.ProveTo("another-node"));
+
+        CertificateException e = await Assert.ThrowsAsync<CertificateException>(
+            () => RelayCredential.VerifyAsync(proof, _identity.Current, TimeProvider.System.GetUtcNow(), Canceled));
+
+        Assert.Equal("the relay's proof is for another server", e.Message);
+    }
+
+    [Fact]
+    public async Task A_credential_expires_with_the_certificate_of_its_node()
+    {
+        using var proof = new MemoryStream(_credential.ProveTo(_identity.Current.NodeId));
+
+        CertificateException e = await Assert.ThrowsAsync<CertificateException>(
+            () => RelayCredential.VerifyAsync(proof, _identity.Current, TimeProvider.System.GetUtcNow().AddDays(91), Canceled));
+
+        Assert.Contains("it expired at", e.Message, StringComparison.Ordinal);
+    }
+
     private static string FreeAddress() => $"127.0.0.1:{Ports.Free()}";
+
+    private BuiltInServers ServersWith(RelayDialer dialer) => new(dialer, () => _managers, new Random(1), TimeProvider.System);
 
     // A stand-in for a manager that supports one protocol.
     private TcpServer Serve(SslApplicationProtocol protocol, Func<Stream, Task> serve) => new(
@@ -229,8 +294,11 @@ public sealed class Servers_behind_a_relay : IAsyncLifetime
 
     private async Task AddTaskAsync(string id, Action<SwarmTask> change)
     {
-        var task = new SwarmTask(Connections_of_containers.Using("streams,coordination"))
+        var task = new SwarmTask
         {
+            Slot = 1,
+            ServiceAnnotations = new() { Name = "app", Labels = { ["skep.uses"] = "streams,coordination" } },
+            SpecVersion = LabelLevel.Record(1, SkepLabels.Level),
             Id = id,
             NodeId = _identity.Current.NodeId,
             DesiredState = TaskState.Running,

@@ -1,6 +1,6 @@
 using Skep.Node.Services.Router;
 using Skep.V1;
-using Traffic = Skep.V1.RouterReport.Types.Traffic;
+using RouteTraffic = Skep.V1.RouterReport.Types.Traffic;
 
 namespace Skep.Node.Tests.Router;
 
@@ -34,6 +34,6 @@ public sealed class ReportBatchTests
     private static RouterReport Sample(int seconds, params ulong[] latencies) => new()
     {
         Period = new() { Seconds = seconds },
-        Traffic = { new Traffic { Route = "r", Requests = 3, Errors = 1, Latencies = { latencies } } },
+        Traffic = { new RouteTraffic { Route = "r", Requests = 3, Errors = 1, Latencies = { latencies } } },
     };
 }

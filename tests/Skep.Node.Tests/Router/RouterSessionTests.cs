@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using System.Net;
 using System.Threading.Channels;
 using Docker.Swarmkit.V1;
@@ -11,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Skep.Agent.Channels;
 using Skep.Manager.Routing.Routers;
 using Skep.Node.Services.Router;
-using Skep.Router;
+using Skep.Node.Tests.Traffic;
 using Skep.V1;
 
 namespace Skep.Node.Tests.Router;
@@ -37,7 +36,6 @@ public sealed class RouterSessionTests : IAsyncLifetime
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-router-").FullName;
     private readonly CancellationTokenSource _ending = new(TimeSpan.FromMinutes(1));
     private readonly KeptLog _log = new();
-    private readonly Meter _meter = new("test");
     private readonly Leader _leader = new();
     private readonly AgentSessions _sessions = new();
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false });
@@ -45,9 +43,8 @@ public sealed class RouterSessionTests : IAsyncLifetime
     private Task _offering = Task.CompletedTask, _running = Task.CompletedTask;
     private WebApplication _app = null!;
     private GrpcChannel _channel = null!;
-    private HttpRouter _router = null!;
+    private LocalTraffic _traffic = null!;
     private SavedCertificates _certificates = null!;
-    private RouterFeed _feed = null!;
 
     private CancellationToken Ct => _ending.Token;
 
@@ -65,24 +62,17 @@ public sealed class RouterSessionTests : IAsyncLifetime
         var file = new CertificateFile(Path.Combine(_directory, "certificates"), "node");
         file.Write([Saved], null);
         _certificates = new(file, static () => null, TimeProvider.System, _log);
-        _router = new(
-            new()
-            {
-                Http = new(IPAddress.Loopback, 0),
-                Connect = static (_, _, _) => throw new IOException("no tasks"),
-                Time = TimeProvider.System,
-                Meter = _meter,
-            },
-            _log);
-        _feed = new(_router, _certificates, static apply =>
-        {
-            apply([new() { Key = "routes", Routes = new() { ServiceId = "s", ServiceName = "shop", Routes = { Route } } }], []);
-            return Stream.Null;
-        });
-        _feed.Load();
-        await _router.StartAsync(Ct);
+        _traffic = new(_directory, _log);
+        await _traffic.StartAsync();
+        var feed = new RouterFeed(_traffic.Process, _certificates);
+        feed.Load();
+        var routes = new EndpointEntry { Key = "routes", Routes = new() { ServiceId = "s", ServiceName = "shop", Routes = { Route } } };
+        TrafficItem item = new() { Kind = TrafficItem.Types.Kind.Route, Key = routes.Key, Entry = routes };
+        await _traffic.Process.ServeAsync(new([item], new(), HasTable: true, NeedsDns: false, NeedsRelay: false));
+        await _traffic.Process.UntilAppliedAsync(Ct);
+        var calls = new RouterCalls(_traffic.Process, TimeProvider.System);
         _offering = _sessions.RunAsync(_channel.CreateCallInvoker(), _session.Token);
-        _running = new RouterSession(_router, _feed, _sessions, static () => ["disk full"], TimeProvider.System, new(1), _log).RunAsync(Ct);
+        _running = new RouterSession(calls, feed, _sessions, static () => ["disk full"], TimeProvider.System, new(1), _log).RunAsync(Ct);
     }
 
     public async ValueTask DisposeAsync()
@@ -90,9 +80,9 @@ public sealed class RouterSessionTests : IAsyncLifetime
         await _ending.CancelAsync();
         await _running;
         await _session.CancelAsync();
-        await _router.DisposeAsync();
+        await _traffic.DisposeAsync();
         await _app.DisposeAsync();
-        Array.ForEach<IDisposable>([_feed, _channel, _http, _meter, _log, _session, _ending], static part => part.Dispose());
+        Array.ForEach<IDisposable>([_channel, _http, _log, _session, _ending], static part => part.Dispose());
         Directory.Delete(_directory, recursive: true);
     }
 
@@ -101,7 +91,7 @@ public sealed class RouterSessionTests : IAsyncLifetime
     {
         Call call = await _leader.NextAsync(Ct);
         RouterReport report = (await call.Messages.Reader.ReadAsync(Ct)).Report;
-        Assert.Equal(($"{_router.HttpAddress}", "disk full"), (report.HttpAddress, report.Problems[^1]));
+        Assert.Equal((_traffic.Address, "disk full"), (report.HttpAddress, report.Problems[^1]));
         var challenge = new AcmeChallenge { Host = "shop.test", Token = "token", Response = "response" };
 
         call.Send(new() { Sequence = 1, Complete = true, More = true, Certificates = { new SiteCertificate { Host = "a" } } });
@@ -172,7 +162,8 @@ public sealed class RouterSessionTests : IAsyncLifetime
 
     private async Task<HttpStatusCode> GetAsync(string path)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{_router.HttpAddress}{path}");
+        await _traffic.Process.UntilAppliedAsync(Ct);
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{_traffic.Address}{path}");
         request.Headers.Host = "shop.test";
         using HttpResponseMessage response = await _http.SendAsync(request, Ct);
         return response.StatusCode;

@@ -6,6 +6,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Networking.Model;
 using Skep.Specs.Labels;
+using Skep.V1;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -22,19 +23,27 @@ public sealed class BuiltInClients
     private readonly SemaphoreSlim _inspections = new(MaxInspections);
     private readonly ConcurrentDictionary<object, Client> _clients = [];
     private readonly ConcurrentDictionary<IPAddress, Client> _hints = [];
-    private readonly TaskCompletionSource _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SemaphoreSlim _scanning = new(1);
     private long _scansStarted;
     private long _lastCompleteScan;
 
     internal BuiltInClients(EngineClient engine) => _engine = engine;
 
-    /// <summary>Completes when this node gets its first task with the label.</summary>
-    public Task First => _first.Task;
+    /// <summary>The running containers as they were last seen, for the time in which nobody can ask the engine.</summary>
+    /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
+    public async Task<RelayClients> ListAsync(CancellationToken ct)
+    {
+        await ScanAsync(ct);
+        lock (_hints)
+        {
+            IEnumerable<RelayClient> running = _hints.Values.Distinct().Select(static client => client.Describe());
+            return new() { Clients = { running.OrderBy(static client => client.TaskId, StringComparer.Ordinal) } };
+        }
+    }
 
     /// <summary>The task whose container is running with this address now; null if no task with the label has it.</summary>
     /// <exception cref="TaskTemporaryException">The engine does not respond.</exception>
-    public async Task<SwarmTask?> FindAsync(IPAddress address, CancellationToken ct)
+    public async Task<RelayClient?> FindAsync(IPAddress address, CancellationToken ct)
     {
         if (await ConfirmAsync(address, ct) is { } task)
         {
@@ -51,7 +60,6 @@ public sealed class BuiltInClients
         if (SkepLabels.Of(task).Used.Count > 0)
         {
             _clients[controller] = new Client(task);
-            _first.TrySetResult();
         }
     }
 
@@ -67,7 +75,7 @@ public sealed class BuiltInClients
         ? Addresses.Parse(container.NetworkSettings?.Networks?.Values.Select(static n => n.IPAddress ?? "") ?? [])
         : [];
 
-    private async Task<SwarmTask?> ConfirmAsync(IPAddress address, CancellationToken ct)
+    private async Task<RelayClient?> ConfirmAsync(IPAddress address, CancellationToken ct)
     {
         if (!_hints.TryGetValue(address, out Client? client))
         {
@@ -76,7 +84,7 @@ public sealed class BuiltInClients
 
         if (AddressesOf(await InspectAsync(client, ct)).Contains(address))
         {
-            return client.Task;
+            return client.Describe();
         }
 
         Forget(client);
@@ -113,6 +121,7 @@ public sealed class BuiltInClients
                 lock (_hints)
                 {
                     client.Addresses = _clients.ContainsKey(controller) ? AddressesOf(inspection.Container) : [];
+                    client.ProcessId = (int)(inspection.Container?.State?.Pid ?? 0);
                     client.IsKnown = client.Addresses.Length > 0 || inspection.HasEnded;
                     Array.ForEach(client.Addresses, address => _hints[address] = client);
                 }
@@ -158,5 +167,16 @@ public sealed class BuiltInClients
         public IPAddress[] Addresses { get; set; } = [];
 
         public bool IsKnown { get; set; }
+
+        public int ProcessId { get; set; }
+
+        public RelayClient Describe() => new()
+        {
+            TaskId = task.Id,
+            Name = ObjectNames.Of(task),
+            Services = { SkepLabels.Of(task).Used.Select(static service => service.Name) },
+            Addresses = { Addresses.Select(static address => $"{address}") },
+            ProcessId = ProcessId,
+        };
     }
 }

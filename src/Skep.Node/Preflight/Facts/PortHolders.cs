@@ -52,12 +52,13 @@ internal static class PortHolders
     private static PortHolder HolderOf(string inode, string uid, string stateLock)
     {
         string socket = $"socket:[{inode}]";
+        string[] ownFiles = [stateLock, Path.Combine(Path.GetDirectoryName(stateLock) ?? "", Traffic.TrafficSocket.FileName)];
         foreach (string process in Directory.EnumerateDirectories("/proc").Prepend($"/proc/{Environment.ProcessId}"))
         {
             if (int.TryParse(Path.GetFileName(process), NumberStyles.None, CultureInfo.InvariantCulture, out int pid)
                 && FilesOf(process) is { } files && files.Contains(socket))
             {
-                return new PortHolder(NameOf(process), pid, MachineUsers.NameOf(uid), files.Contains(stateLock));
+                return new PortHolder(NameOf(process), pid, MachineUsers.NameOf(uid), files.Overlaps(ownFiles));
             }
         }
         return new PortHolder(null, null, MachineUsers.NameOf(uid), IsThisNode: false);

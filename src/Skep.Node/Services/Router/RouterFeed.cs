@@ -1,75 +1,39 @@
-using Skep.Router;
+using Skep.Node.Traffic;
 using Skep.V1;
 
 namespace Skep.Node.Services.Router;
 
-/// <summary>Gives a router its routes, certificates and challenges, and takes them all away while its node may not route.</summary>
-/// <param name="watchRoutes">Passes all routes of the endpoint table, and then their changes.</param>
-internal sealed class RouterFeed(
-    HttpRouter router,
-    SavedCertificates certificates,
-    Func<Action<IReadOnlyCollection<EndpointEntry>, IReadOnlyCollection<string>>, IDisposable> watchRoutes) : IDisposable
+/// <summary>Gives the router its certificates and challenges, and takes them and its routes away while its node may not route.</summary>
+internal sealed class RouterFeed(TrafficProcess process, SavedCertificates certificates)
 {
-    private readonly Lock _gate = new();
-
-    // Changed by the watch's callback, and read only when there is no watch.
-    private readonly HashSet<string> _routeKeys = new(StringComparer.Ordinal);
-    private IDisposable? _watch;
-
     public int CertificateCount => certificates.Count;
 
     /// <summary>Applies what was saved before the node's start.</summary>
     public void Load()
     {
-        router.SetCertificates(certificates.Load(), []);
-        _watch = watchRoutes(ApplyRoutes);
+        IReadOnlyList<SiteCertificate> saved = certificates.Load();
+        process.Change(table => table.Put(saved.Select(static site => Item(site.Host, site))));
+        process.StartRouter();
     }
 
-    /// <summary>Applies a whole update of the leader, which also shows that the node may route.</summary>
-    public void Apply(RouterUpdate update)
+    /// <summary>Applies a whole update of the leader, which also shows that the node may route. Returns when the router has it.</summary>
+    public Task ApplyAsync(RouterUpdate update, CancellationToken ct)
     {
-        lock (_gate)
-        {
-            SetSites(update);
-            _watch ??= watchRoutes(ApplyRoutes);
-        }
+        Apply(update, servesRoutes: true);
+        return process.UntilAppliedAsync(ct);
     }
 
     /// <summary>Removes all routes and keys, also from the disk. A removed node gets no table that would remove its routes.</summary>
-    public void Revoke()
-    {
-        lock (_gate)
-        {
-            Dispose();
-            router.Apply([], [.. _routeKeys]);
-            _routeKeys.Clear();
-            SetSites(new() { Complete = true });
-        }
-    }
+    public void Revoke() => Apply(new() { Complete = true }, servesRoutes: false);
 
-    public void Dispose()
-    {
-        lock (_gate)
-        {
-            _watch?.Dispose();
-            _watch = null;
-        }
-    }
+    private static TrafficItem Item(string host, SiteCertificate? site) =>
+        new() { Kind = TrafficItem.Types.Kind.Certificate, Key = host, Certificate = site };
 
-    private void SetSites(RouterUpdate update)
+    private void Apply(RouterUpdate update, bool servesRoutes) => process.Change(table =>
     {
         (List<SiteCertificate> put, List<string> removed) = certificates.Apply(update);
-        if (put.Count + removed.Count > 0)
-        {
-            router.SetCertificates(put, removed);
-        }
-        router.SetChallenges(update.Challenges);
-    }
-
-    private void ApplyRoutes(IReadOnlyCollection<EndpointEntry> put, IReadOnlyCollection<string> removedKeys)
-    {
-        _routeKeys.ExceptWith(removedKeys);
-        _routeKeys.UnionWith(put.Select(static entry => entry.Key));
-        router.Apply(put, removedKeys);
-    }
+        table.Put(put.Select(static site => Item(site.Host, site)).Concat(removed.Select(static host => Item(host, null))));
+        table.SetChallenges(update.Challenges);
+        table.ServeRoutes(servesRoutes);
+    });
 }

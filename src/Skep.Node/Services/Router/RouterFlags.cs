@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Net;
+using System.Net.Sockets;
 using Skep.Api;
 using Skep.Node.Addresses;
+using Skep.V1;
 
 namespace Skep.Node.Services.Router;
 
@@ -47,6 +49,29 @@ internal static class RouterFlags
     [
         .. (flags.GetValue(TrustedProxy) ?? []).SelectMany(static list => list.Split(',', StringSplitOptions.TrimEntries)).Select(Network),
     ];
+
+    /// <summary>The router's settings for the traffic process; null if the node has no router.</summary>
+    public static TrafficSettings.Types.Router? Settings(ParseResult flags) => !IsEnabled(flags) ? null : new()
+    {
+        Http = $"{Listen(flags).Http}",
+        Https = $"{Listen(flags).Https}",
+        TrustedProxies = { TrustedProxies(flags).Select(static network => $"{network}") },
+        AcceptsProxyProtocol = flags.GetValue(ProxyProtocol),
+        HealthPath = flags.GetValue(HealthPath) ?? "",
+        AccessLog = flags.GetValue(AccessLog) ?? "",
+    };
+
+    /// <summary>The flags of its ports, with their addresses.</summary>
+    public static string Describe(ParseResult flags) => string.Join(" and ", Ports(flags).Select(static p => $"{p.Flag} {p.Address}"));
+
+    /// <summary>Explains why its ports cannot be opened.</summary>
+    public static NodeStartException NotListening(ParseResult flags, IOException error)
+    {
+        string advice = error.GetBaseException() is SocketException { SocketErrorCode: SocketError.AccessDenied }
+            ? "run swarmd as root, or choose ports above 1023"
+            : "choose another address, or stop the process that uses it";
+        return new($"{Describe(flags)}: {error.Message.TrimEnd('.')}; {advice}", error);
+    }
 
     private static IPEndPoint? Parse(ParseResult flags, Option<string> flag, int examplePort) =>
         flags.GetValue(flag) is { } text ? ListenAddress.ParseOrLoopback(text, flag.Name, examplePort) : null;

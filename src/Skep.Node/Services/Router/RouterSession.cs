@@ -3,7 +3,6 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Channels;
 using Skep.Manager.Routing.Routers;
-using Skep.Router;
 using Skep.V1;
 
 namespace Skep.Node.Services.Router;
@@ -11,7 +10,7 @@ namespace Skep.Node.Services.Router;
 /// <summary>Keeps a router's stream to the leader open, on the agent's sessions. No failure ends it, or changes what is served.</summary>
 /// <param name="problems">Returns the problems of the node that affect the router.</param>
 internal sealed class RouterSession(
-    HttpRouter router,
+    RouterCalls router,
     RouterFeed feed,
     AgentSessions sessions,
     Func<IEnumerable<string>> problems,
@@ -149,15 +148,15 @@ internal sealed class RouterSession(
             {
                 continue;
             }
-            feed.Apply(update);
+            await feed.ApplyAsync(update, ct);
             if (_needsNotice)
             {
                 RouterLog.Connected(logger, feed.CertificateCount);
             }
             (_isConnected, _needsNotice, _logged) = (true, false, "");
             served();
-            await outbox.WriteAsync(
-                new() { AppliedSequence = update.Sequence, LogResults = { update.LogQueries.Select(router.Find) } }, ct);
+            RequestLogResult[] found = await Task.WhenAll(update.LogQueries.Select(query => router.FindAsync(query, ct)));
+            await outbox.WriteAsync(new() { AppliedSequence = update.Sequence, LogResults = { found } }, ct);
             foreach (string taskId in update.DrainTaskIds)
             {
                 // Not awaited: it ends with the task's requests, or is canceled with the call.
@@ -178,7 +177,7 @@ internal sealed class RouterSession(
         using var samples = new PeriodicTimer(SampleInterval, time);
         do
         {
-            RouterReport sample = router.TakeReport();
+            RouterReport sample = await router.TakeReportAsync(ct);
             sample.Problems.Add(problems());
             if (batch.Add(sample) is { } report)
             {

@@ -3,96 +3,110 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
-using Skep.Agent.Executors.Docker;
+using Microsoft.Win32.SafeHandles;
+using Skep.Identity.Certificates;
 using Skep.Linux;
 using Skep.Networking.Model;
+using Skep.Node.Relay;
+using Skep.V1;
 
-namespace Skep.Node.Relay;
+namespace Skep.Node.Traffic.Serving;
 
 /// <summary>Accepts the connections that the kernel redirects from <see cref="Reserved.BuiltInAddress"/>.</summary>
-internal sealed partial class RelayListener
+internal sealed partial class ServedRelay : IAsyncDisposable
 {
     private const int MaxConnections = 10_000;
-    private const int Backlog = 1_024;
 
-    // Linux, ip(7) and netfilter_ipv4.h.
-    private const int IPLevel = 0, FreeBindOption = 15, OriginalDestinationOption = 80;
-
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
-
-    private readonly BuiltInClients _clients;
-    private readonly TimeProvider _time;
+    private readonly Func<TrafficChannel?> _daemon;
     private readonly ILogger _logger;
     private readonly RelayReports _reports;
+    private readonly KnownClients _clients;
+    private readonly BuiltInServers _servers;
     private readonly BuiltInRelay _relay;
+    private volatile Authority? _authority;
+    private volatile IReadOnlyList<string> _managers = [];
+    private TcpServer? _server;
 
-    /// <param name="managers">Returns the managers' current addresses.</param>
-    public RelayListener(NodeContext node, BuiltInClients clients, Func<IReadOnlyList<string>> managers, Meter meter)
+    /// <param name="daemon">Returns the latest connection to the daemon.</param>
+    public ServedRelay(Func<TrafficChannel?> daemon, Meter meter, TimeProvider time, ILogger logger)
     {
-        (_clients, _time, _logger) = (clients, node.Time, node.Logger<RelayListener>());
-        Servers = new BuiltInServers(node.Identity, managers, new Random(), _time);
-        _reports = new RelayReports(_time, _logger);
+        (_daemon, _logger) = (daemon, logger);
+        _reports = new RelayReports(time, logger);
         _reports.AddMetrics(meter);
-        _relay = new BuiltInRelay(clients.FindAsync, Servers.ConnectAsync, _reports, _time);
+        _clients = new KnownClients(AskDaemonAsync, KnownClients.IsRunning, time);
+        _servers = new(RelayDialer.With(() => (_authority!.Root, _authority.Credential)), () => _managers, new Random(), time);
+        _relay = new BuiltInRelay(_clients.FindAsync, ConnectAsync, _reports, time);
     }
 
-    /// <summary>Opens the relay's streams to managers and brokers.</summary>
-    public BuiltInServers Servers { get; }
+    private TrafficChannel Daemon =>
+        _daemon() is { Closed.IsCompleted: false } daemon ? daemon : throw new IOException("swarmd is stopped");
 
-    /// <summary>Listens once the node has a task with <c>skep.uses</c>. Only nodes with a data path get such tasks.</summary>
-    public async Task RunAsync(CancellationToken ct)
+    public async Task ApplyAsync(TrafficUpdate update)
     {
-        await _clients.First.WaitAsync(ct);
-        await using var server = new TcpServer(
-            await ListenAsync(ct),
-            MaxConnections,
-            (socket, token) => _relay.ServeAsync(socket, OriginalPort(socket), token),
-            reason => _reports.Closed(null, null, RelayResult.Limited, reason),
-            (from, e) => LogFailed(_logger, from, e));
-        await Task.Delay(Timeout.InfiniteTimeSpan, _time, ct);
+        if (update.Relay is { } relay)
+        {
+            _managers = relay.Managers;
+            _authority = relay.Credential.IsEmpty ? _authority : new(
+                RootCa.FromBundle(relay.RootCa.Span), await RelayCredential.ParseAsync(
+                    relay.Credential.ToByteArray(), CancellationToken.None));
+        }
+        if (update.RelayClients is { } clients)
+        {
+            _clients.Set(clients);
+        }
     }
 
-    // The option returns a sockaddr_in, whose port follows the family.
+    public void Start(Socket listener) => _server = new TcpServer(
+        listener,
+        MaxConnections,
+        (socket, token) => _relay.ServeAsync(socket, OriginalPort(socket), token),
+        reason => _reports.Closed(null, null, RelayResult.Limited, reason),
+        (from, e) => LogFailed(_logger, from, e));
+
+    public Task DrainAsync(CancellationToken ct) => _server?.DrainAsync(ct) ?? Task.CompletedTask;
+
+    public ValueTask DisposeAsync() => _server?.DisposeAsync() ?? default;
+
+    // The option of netfilter_ipv4.h returns a sockaddr_in, whose port follows the family.
     private static int OriginalPort(Socket socket)
     {
+        const int IPLevel = 0, OriginalDestinationOption = 80;
         Span<byte> address = stackalloc byte[16];
         socket.GetRawSocketOption(IPLevel, OriginalDestinationOption, address);
         return BinaryPrimitives.ReadUInt16BigEndian(address[2..]);
     }
 
-    private async Task<Socket> ListenAsync(CancellationToken ct)
-    {
-        for (bool isFirst = true; ; isFirst = false)
-        {
-            var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            try
-            {
-                // The address may not exist yet.
-                socket.SetRawSocketOption(IPLevel, FreeBindOption, BitConverter.GetBytes(1));
-                socket.Bind(Reserved.BuiltIn);
-                socket.Listen(Backlog);
-                return socket;
-            }
-            catch (SocketException e)
-            {
-                socket.Dispose();
-                if (isFirst)
-                {
-                    LogNotListening(_logger, Reserved.BuiltIn, e.Message);
-                }
-            }
+    private async Task<RelayClient?> AskDaemonAsync(IPAddress address, CancellationToken ct) =>
+        (await Daemon.CallAsync(new TrafficMessage { ClientAddress = $"{address}" }, ct)).Client;
 
-            await Task.Delay(RetryDelay, _time, ct);
+    private async Task<Stream> ConnectAsync(Destination to, string taskId, CancellationToken ct)
+    {
+        if (_authority is null)
+        {
+            return await ConnectThroughDaemonAsync(to, taskId, ct);
+        }
+        try
+        {
+            return await _servers.ConnectAsync(to, taskId, ct);
+        }
+        catch (EarlierServerException e)
+        {
+            return _daemon() is { Closed.IsCompleted: false }
+                ? await ConnectThroughDaemonAsync(to, taskId, ct)
+                : throw new IOException($"swarmd is stopped, and {e.Message}", e);
         }
     }
 
-    [LoggerMessage(
-        EventId = 7251,
-        Level = LogLevel.Error,
-        Message = "Containers cannot reach the services in skep.uses: cannot listen on {Address}: {Reason}. Run swarmd as root, and stop "
-            + "any process that listens on this port. Retrying")]
-    private static partial void LogNotListening(ILogger logger, IPEndPoint address, string reason);
+    private async Task<Stream> ConnectThroughDaemonAsync(Destination to, string taskId, CancellationToken ct)
+    {
+        using var request = new Envelope(new TrafficMessage { Dial = new() { Port = (uint)to.Port, TaskId = taskId } });
+        using Envelope response = await Daemon.CallAsync(request, ct);
+        SafeFileHandle connection = response.Take(TrafficFiles.Connection) ?? throw new IOException("swarmd has sent no connection");
+        return new NetworkStream(Descriptors.ToSocket(connection), ownsSocket: true);
+    }
 
     [LoggerMessage(EventId = 7252, Level = LogLevel.Error, Message = "The connection from {Client} to a built-in service failed")]
     private static partial void LogFailed(ILogger logger, EndPoint? client, Exception error);
+
+    private sealed record Authority(RootCa Root, RelayCredential Credential);
 }

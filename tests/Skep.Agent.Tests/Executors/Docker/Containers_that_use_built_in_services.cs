@@ -54,20 +54,31 @@ public sealed class Containers_that_use_built_in_services : IAsyncLifetime
     public async Task Are_found_by_address_as_soon_as_they_start_and_after_a_restart_of_the_agent()
     {
         SwarmTask task = Using("streams");
-        Assert.False(_executor.BuiltInClients.First.IsCompleted);
         IController controller = _executor.CreateController(task, new Given());
-        Assert.True(_executor.BuiltInClients.First.IsCompleted);
         Assert.Null(await FindAsync());
 
         await controller.PrepareAsync(Within());
         Assert.Null(await FindAsync());
         await controller.StartAsync(Within());
-        Assert.Equal(task, await FindAsync());
+        Assert.Equal(task.Id, await FindAsync());
 
         _executor = (DockerExecutor)_engine.NewLife();
         controller = _executor.CreateController(task, new Given());
-        Assert.Equal(task, await FindAsync());
+        Assert.Equal(task.Id, await FindAsync());
+        Skep.V1.RelayClient listed = Assert.Single((await _executor.BuiltInClients.ListAsync(Within())).Clients);
+        Assert.Equal(("streams", $"{Address}"), (Assert.Single(listed.Services), Assert.Single(listed.Addresses)));
         await controller.DisposeAsync();
+        Assert.Null(await FindAsync());
+        Assert.Empty((await _executor.BuiltInClients.ListAsync(Within())).Clients);
+    }
+
+    [Fact]
+    public async Task Are_not_found_if_their_label_was_not_admitted()
+    {
+        IController controller = _executor.CreateController(new(Using("streams")) { SpecVersion = new() { Index = 7 } }, new Given());
+        await controller.PrepareAsync(Within());
+        await controller.StartAsync(Within());
+
         Assert.Null(await FindAsync());
     }
 
@@ -76,7 +87,7 @@ public sealed class Containers_that_use_built_in_services : IAsyncLifetime
     {
         SwarmTask first = Using("streams"), unlabeled = NewTask(), third = Using("coordination");
         await StartAsync(first);
-        Assert.Equal(first, await FindAsync());
+        Assert.Equal(first.Id, await FindAsync());
 
         _engine.End(first, 0);
         await StartAsync(unlabeled);
@@ -84,7 +95,7 @@ public sealed class Containers_that_use_built_in_services : IAsyncLifetime
 
         _engine.End(unlabeled, 0);
         await StartAsync(third);
-        Assert.Equal(third, await FindAsync());
+        Assert.Equal(third.Id, await FindAsync());
     }
 
     [Fact]
@@ -123,5 +134,5 @@ public sealed class Containers_that_use_built_in_services : IAsyncLifetime
         await controller.StartAsync(Within());
     }
 
-    private Task<SwarmTask?> FindAsync() => _executor.BuiltInClients.FindAsync(Address, Within());
+    private async Task<string?> FindAsync() => (await _executor.BuiltInClients.FindAsync(Address, Within()))?.TaskId;
 }

@@ -1,0 +1,48 @@
+using System.Net;
+using System.Runtime.InteropServices;
+using Skep.Linux;
+using Skep.V1;
+
+namespace Skep.Node.Traffic.Serving;
+
+/// <summary>
+/// Finds the task that has an address. The daemon asks the engine, which knows best. While it cannot, its last list counts, but only for
+/// containers that still run, because the engine gives the address of an ended container to the next one. Thread-safe.
+/// </summary>
+/// <param name="askDaemon">Throws <see cref="IOException"/> if the daemon or the engine is stopped.</param>
+internal sealed class KnownClients(
+    Func<IPAddress, CancellationToken, Task<RelayClient?>> askDaemon, Func<int, bool> isRunning, TimeProvider time)
+{
+    /// <summary>How long a known client waits for a daemon that may be frozen.</summary>
+    public static readonly TimeSpan DaemonTimeout = TimeSpan.FromSeconds(1);
+
+    private volatile Dictionary<string, RelayClient> _byAddress = [];
+
+    /// <summary>Whether a process exists, also one of another user that /proc hides.</summary>
+    public static bool IsRunning(int processId) =>
+        processId > 0 && (Libc.Kill(processId, signal: 0) == 0 || Marshal.GetLastPInvokeError() == Libc.EPERM);
+
+    public void Set(RelayClients list) => _byAddress = list.Clients
+        .SelectMany(static client => client.Addresses.Select(address => (address, client)))
+        .DistinctBy(static pair => pair.address).ToDictionary();
+
+    /// <summary>Null if no task with <c>skep.uses</c> has the address.</summary>
+    /// <exception cref="IOException">That is not known.</exception>
+    public async Task<RelayClient?> FindAsync(IPAddress address, CancellationToken ct)
+    {
+        if (_byAddress.GetValueOrDefault($"{address}") is not { } known || !isRunning(known.ProcessId))
+        {
+            return await askDaemon(address, ct);
+        }
+        using var timeout = new CancellationTokenSource(DaemonTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+        try
+        {
+            return await askDaemon(address, either.Token);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            return isRunning(known.ProcessId) ? known : null;
+        }
+    }
+}

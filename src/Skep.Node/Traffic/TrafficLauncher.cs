@@ -1,0 +1,52 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using Skep.Node.StateFiles;
+using Skep.Node.Traffic.Serving;
+
+namespace Skep.Node.Traffic;
+
+/// <summary>Starts traffic processes. They are the daemon's own program, which every release's upgrade installs.</summary>
+internal static class TrafficLauncher
+{
+    private const string OwnProgram = "/proc/self/exe";
+
+    // Other variables may contain credentials.
+    private static readonly string[] InheritedVariables = ["DOTNET_", "LD_LIBRARY_PATH", "NO_COLOR", "OPENSSL_", "SSL_CERT_"];
+
+    /// <summary>Identifies the binary that this daemon runs, even after it was replaced.</summary>
+    public static string Build => $"{Api.SkepMark.Version} {Linux.FileStatus.Of(OwnProgram)?.Inode}";
+
+    /// <summary>Starts a process, and completes with its exit code.</summary>
+    /// <exception cref="IOException">It cannot be started.</exception>
+    public static async Task<int> RunAsync(string stateDirectory)
+    {
+        // Only a process of the same build understands this daemon's updates.
+        string program =
+            DaemonProcess.RunsReplacedBinary(Environment.ProcessId) ? OwnProgram : Path.Combine(AppContext.BaseDirectory, "swarmd");
+        var start = new ProcessStartInfo(program, [TrafficProgram.Command, stateDirectory])
+        {
+            WorkingDirectory = "/",
+            RedirectStandardInput = true,
+        };
+        foreach (string name in start.Environment.Keys.ToList())
+        {
+            if (!InheritedVariables.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
+            {
+                start.Environment.Remove(name);
+            }
+        }
+
+        // .NET looks for a user's certificates there, and fails without a name.
+        start.Environment["HOME"] = "/nonexistent";
+        try
+        {
+            using Process process = Process.Start(start)!;
+            await process.WaitForExitAsync();
+            return process.ExitCode;
+        }
+        catch (Win32Exception e)
+        {
+            throw new IOException($"cannot start {program}: {e.Message}", e);
+        }
+    }
+}

@@ -256,7 +256,12 @@ internal sealed partial class AgentHost : IAsyncDisposable
         }
     }
 
-    private bool TrafficOutlivesDaemon() => !_earlier.MayRunWithoutTrafficProcess && (Restart.IsCompleted || !_options.IsInteractive());
+    private bool TrafficOutlivesDaemon()
+    {
+        // A daemon that restarts itself for an upgrade comes back, even in a terminal.
+        bool isExpectedBack = Restart.IsCompleted || !_options.IsInteractive();
+        return isExpectedBack && !_earlier.MayRunWithoutTrafficProcess;
+    }
 
     // Rules that nothing updates would keep capturing published ports.
     private Task GiveUpDataPathAsync(CancellationToken ct) => DataPathOwnership.GiveUpAsync(_options.StateDirectory, ct);

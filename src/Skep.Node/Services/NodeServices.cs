@@ -37,9 +37,9 @@ public static class NodeServices
     internal static IEnumerable<string> TaskEnvironment(ParseResult flags) => All.SelectMany(s => s.TaskEnvironment(flags));
 
     /// <summary>Creates the enabled services that run on every node, one at a time.</summary>
-    /// <remarks>In reverse, because the traffic process waits for the router, and a broker may take long to open its logs.</remarks>
+    /// <remarks>The router comes first, because the traffic process waits for it, and a broker may take long to open its logs.</remarks>
     internal static IEnumerable<INodeService> CreateOnNode(NodeContext node) =>
-        Enumerable.Reverse(All).Select(s => s.CreateOnNode(node)).OfType<INodeService>();
+        All.OrderBy(static s => s != RouterFlags.Service).Select(s => s.CreateOnNode(node)).OfType<INodeService>();
 
     /// <summary>Creates the services of a node that becomes a manager.</summary>
     /// <exception cref="NodeStartException">A flag is invalid.</exception>

@@ -1,11 +1,13 @@
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Skep.Linux;
+using Skep.Node.Traffic.Serving;
 using Skep.V1;
 
 namespace Skep.Node.Traffic;
 
 /// <summary>The daemon's connection to one traffic process.</summary>
-internal sealed class RunningProcess(TrafficChannel channel, TimeProvider time) : IDisposable
+internal sealed partial class RunningProcess(TrafficChannel channel, TimeProvider time) : IDisposable
 {
     /// <summary>A process that has not responded for so many seconds is frozen.</summary>
     public const int FrozenSeconds = 10;
@@ -13,6 +15,7 @@ internal sealed class RunningProcess(TrafficChannel channel, TimeProvider time) 
     private const int KillSignal = 9;
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
+    private readonly string? _startTime = StartTimeOf(channel.PeerProcessId);
     private int _silentSeconds;
 
     public TrafficChannel Channel => channel;
@@ -25,6 +28,9 @@ internal sealed class RunningProcess(TrafficChannel channel, TimeProvider time) 
 
     /// <summary>Whether it has had an update from this daemon.</summary>
     public bool IsUpdated { get; set; }
+
+    /// <summary>Whether an earlier daemon has started it.</summary>
+    public bool IsAdopted { get; set; }
 
     public long ConnectedAt { get; } = time.GetTimestamp();
 
@@ -52,17 +58,53 @@ internal sealed class RunningProcess(TrafficChannel channel, TimeProvider time) 
     /// <summary>Ends it within a few seconds, and returns when its listeners are closed.</summary>
     public Task StopAsync(CancellationToken ct) => EndAsync(new() { Stop = true }, waitsForExit: true, ct);
 
+    /// <summary>Waits until a retired process has ended, and kills it if it takes too long.</summary>
+    public async Task UntilDrainedAsync(CancellationToken ct)
+    {
+        await Task.WhenAny(channel.Closed, Task.Delay(TrafficServer.ExitTimeout, time, ct));
+        if (!ct.IsCancellationRequested)
+        {
+            await KillAsync(CancellationToken.None);
+            Dispose();
+        }
+    }
+
     /// <summary>Kills it, unless it has ended: its ID may then belong to another process.</summary>
     public async Task KillAsync(CancellationToken ct)
     {
-        if (!channel.Closed.IsCompleted && channel.PeerProcessId > 0 && channel.PeerProcessId != Environment.ProcessId)
+        int id = channel.PeerProcessId;
+        if (_startTime is null || StartTimeOf(id) != _startTime || id == Environment.ProcessId)
         {
-            _ = Libc.Kill(channel.PeerProcessId, KillSignal);
-            await Task.WhenAny(channel.Closed, Task.Delay(Second, time, ct));
+            return;
+        }
+        _ = Libc.Kill(id, KillSignal);
+        await Task.WhenAny(channel.Closed, Task.Delay(Second, time, ct));
+
+        // After an upgrade, it is a child of this process that .NET does not know. Otherwise the call does nothing.
+        const int NoHang = 1;
+        for (int attempt = 0; IsAdopted && attempt < 10 && WaitForChild(id, 0, NoHang) == 0; attempt++)
+        {
+            await Task.Delay(Second / 10, time, ct);
         }
     }
 
     public void Dispose() => channel.Dispose();
+
+    // The 22nd field of proc_pid_stat(5); null if there is no such process.
+    private static string? StartTimeOf(int processId)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/{processId}/stat").Split(')')[^1].Split(' ')[20];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "waitpid")]
+    private static partial int WaitForChild(int processId, nint status, int options);
 
     private async Task EndAsync(TrafficMessage message, bool waitsForExit, CancellationToken ct)
     {

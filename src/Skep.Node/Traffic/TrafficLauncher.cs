@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using Skep.Node.StateFiles;
+using System.Runtime.CompilerServices;
+using Skep.Linux;
 using Skep.Node.Traffic.Serving;
 
 namespace Skep.Node.Traffic;
@@ -14,15 +15,13 @@ internal static class TrafficLauncher
     private static readonly string[] InheritedVariables = ["DOTNET_", "LD_LIBRARY_PATH", "NO_COLOR", "OPENSSL_", "SSL_CERT_"];
 
     /// <summary>Identifies the binary that this daemon runs, even after it was replaced.</summary>
-    public static string Build => $"{Api.SkepMark.Version} {Linux.FileStatus.Of(OwnProgram)?.Inode}";
+    public static string Build => $"{Api.SkepMark.Version} {FileStatus.Of(OwnProgram)?.Inode}";
 
     /// <summary>Starts a process, and completes with its exit code.</summary>
     /// <exception cref="IOException">It cannot be started.</exception>
-    public static async Task<int> RunAsync(string stateDirectory)
+    public static async Task<int> RunAsync(string stateDirectory, CancellationToken kill)
     {
-        // Only a process of the same build understands this daemon's updates.
-        string program =
-            DaemonProcess.RunsReplacedBinary(Environment.ProcessId) ? OwnProgram : Path.Combine(AppContext.BaseDirectory, "swarmd");
+        string program = FindProgram();
         var start = new ProcessStartInfo(program, [TrafficProgram.Command, stateDirectory])
         {
             WorkingDirectory = "/",
@@ -41,12 +40,23 @@ internal static class TrafficLauncher
         try
         {
             using Process process = Process.Start(start)!;
-            await process.WaitForExitAsync();
+            await using CancellationTokenRegistration killing = kill.Register(process.Kill);
+            await process.WaitForExitAsync(CancellationToken.None);
             return process.ExitCode;
         }
         catch (Win32Exception e)
         {
             throw new IOException($"cannot start {program}: {e.Message}", e);
         }
+    }
+
+    // Only a process of the same build understands this daemon's updates, and the file may have been replaced.
+    private static string FindProgram()
+    {
+        if (RuntimeFeature.IsDynamicCodeSupported)
+        {
+            return Path.Combine(AppContext.BaseDirectory, "swarmd");
+        }
+        return Environment.ProcessPath is { } path && FileStatus.Of(path)?.Inode == FileStatus.Of(OwnProgram)?.Inode ? path : OwnProgram;
     }
 }

@@ -8,7 +8,7 @@ namespace Skep.Node.Traffic;
 /// <summary>Offers the traffic process's metrics as the daemon's own. It asks the process whenever they are collected.</summary>
 internal sealed class TrafficMeter
 {
-    private const int MaxMetrics = 100;
+    private const int MaxMetrics = 100, MaxBuckets = 100;
 
     // After a long time without a daemon, the rest is lost: recording it would take too long.
     private const long MaxMeasurementsPerResponse = 10_000_000;
@@ -47,13 +47,16 @@ internal sealed class TrafficMeter
         }
     }
 
+    // The process must not speak for the rest of the node.
+    private static bool IsOwn(string name) =>
+        name.StartsWith("skep.router.", StringComparison.Ordinal) || name == "skep.agent.uses_connections";
+
     private static KeyValuePair<string, object?>[] TagsOf(Series series) =>
         [.. series.Tags.Select(static tag => new KeyValuePair<string, object?>(tag.Key, tag.Value))];
 
     // A histogram cannot be observed. The mean of a bucket, recorded once for each measurement, gives the same buckets and the same sum.
-    private static void Replay(Histogram<double> histogram, Metric metric)
+    private static void Replay(Histogram<double> histogram, Metric metric, ref long left)
     {
-        long left = MaxMeasurementsPerResponse;
         foreach (Series bucket in metric.Series)
         {
             KeyValuePair<string, object?>[] tags = TagsOf(bucket);
@@ -97,15 +100,16 @@ internal sealed class TrafficMeter
         lock (_instruments)
         {
             _latest = metrics;
+            long budget = MaxMeasurementsPerResponse;
             foreach (Metric metric in metrics.Metrics)
             {
-                if (!_instruments.ContainsKey(metric.Name) && _instruments.Count < MaxMetrics)
+                if (!_instruments.ContainsKey(metric.Name) && _instruments.Count < MaxMetrics && IsOwn(metric.Name))
                 {
                     _instruments[metric.Name] = Create(metric);
                 }
                 if (_instruments.GetValueOrDefault(metric.Name) is Histogram<double> histogram)
                 {
-                    Replay(histogram, metric);
+                    Replay(histogram, metric, ref budget);
                 }
             }
         }
@@ -114,13 +118,14 @@ internal sealed class TrafficMeter
     private Instrument Create(Metric metric)
     {
         (string name, string? unit) = (metric.Name, metric.Unit.Length > 0 ? metric.Unit : null);
+        double[] bounds = [.. metric.Bounds.Take(MaxBuckets).Where(double.IsFinite).Distinct().Order()];
         IEnumerable<Measurement<long>> Observe() => Collect().Metrics.Where(latest => latest.Name == name)
             .SelectMany(static latest => latest.Series).Select(static series => new Measurement<long>(series.Value, TagsOf(series)));
         return metric.Kind switch
         {
             Metric.Types.Kind.Counter => _meter.CreateObservableCounter(name, Observe, unit, metric.Description),
             Metric.Types.Kind.Histogram => _meter.CreateHistogram<double>(
-                name, unit, metric.Description, tags: null, advice: new() { HistogramBucketBoundaries = [.. metric.Bounds] }),
+                name, unit, metric.Description, tags: null, advice: new() { HistogramBucketBoundaries = bounds }),
             _ => _meter.CreateObservableGauge(name, Observe, unit, metric.Description),
         };
     }

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Skep.V1;
 
 namespace Skep.Node.Traffic;
@@ -15,6 +16,7 @@ internal sealed partial class TrafficProcess
         using RunningProcess? process = await RunningProcess.TryConnectAsync(options, TrafficSocket.FileName, ct);
         await (process?.StopAsync(ct) ?? Task.CompletedTask);
         File.Delete(Path.Combine(stateDirectory, TrafficSocket.FileName));
+        File.Delete(Path.Combine(stateDirectory, TrafficSocket.NextFileName));
         return process is not null;
     }
 
@@ -27,12 +29,15 @@ internal sealed partial class TrafficProcess
         {
             OpenRouter();
         }
-        catch (IOException) when (HasPortAtOtherAddress())
+        catch (IOException e) when (IsAddressInUse(e) && HasPortAtOtherAddress())
         {
             await StopAsync(ct);
             OpenRouter();
         }
     }
+
+    private static bool IsAddressInUse(IOException e) =>
+        e.InnerException is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse };
 
     private void OpenRouter()
     {
@@ -55,6 +60,8 @@ internal sealed partial class TrafficProcess
 
     private async Task AdoptAsync(CancellationToken ct)
     {
+        // That ends a process whose daemon has died in the middle of a handover.
+        File.Delete(PathOf(TrafficSocket.NextFileName));
         _process = await RunningProcess.TryConnectAsync(options, TrafficSocket.FileName, ct);
         if (_process is not { } process)
         {
@@ -64,7 +71,7 @@ internal sealed partial class TrafficProcess
         {
             using var request = new Envelope(new TrafficMessage { Hello = new() });
             using Envelope hello = await process.CallAsync(request, ct);
-            process.Settings = hello.Message.Hello ?? new();
+            (process.Settings, process.IsAdopted) = (hello.Message.Hello ?? new(), true);
             process.Listeners.UnionWith(hello.Files.Keys);
             (TrafficSettings.Types.Router? had, TrafficSettings.Types.Router? wanted) = (process.Settings.Router, options.Settings.Router);
             _listeners.Adopt(hello, TrafficFiles.Listeners.Where(name => name switch
@@ -84,13 +91,15 @@ internal sealed partial class TrafficProcess
         }
     }
 
-    // Both processes accept for a moment. Until its socket has the usual name, the new one ends with this daemon.
+    // Both processes accept for a moment. Until it serves, the new one ends with this daemon.
     private async Task ReplaceAsync(List<TrafficUpdate> wholeTable, CancellationToken ct)
     {
+        _startedAt ??= _time.GetTimestamp();
         RunningProcess next = await StartAsync(ct);
         try
         {
             await SendAsync(next, wholeTable, outlivesDaemon: false, ct);
+            await SendAsync(next, [new()], options.OutlivesDaemon(), ct);
             File.Move(PathOf(TrafficSocket.NextFileName), PathOf(TrafficSocket.FileName), overwrite: true);
         }
         catch
@@ -99,17 +108,22 @@ internal sealed partial class TrafficProcess
             next.Dispose();
             throw;
         }
-        using RunningProcess? previous = _process;
-        _process = next;
+        RunningProcess? previous = _process;
+        (_process, _startedAt) = (next, null);
         TrafficLog.Started(logger, next.Channel.PeerProcessId);
-        await SendAsync(next, [new()], options.OutlivesDaemon(), ct);
-        await (previous?.RetireAsync(ct) ?? Task.CompletedTask);
+        if (previous is not null)
+        {
+            _draining = previous;
+            await previous.RetireAsync(ct);
+            _drained = previous.UntilDrainedAsync(ct);
+        }
     }
 
     private async Task<RunningProcess> StartAsync(CancellationToken ct)
     {
         File.Delete(PathOf(TrafficSocket.NextFileName));
-        Task<int> exit = options.Run(options.StateDirectory);
+        using var abandoned = new CancellationTokenSource();
+        Task<int> exit = options.Run(options.StateDirectory, abandoned.Token);
         for (long began = _time.GetTimestamp(); _time.GetElapsedTime(began) < StartTimeout; await Task.Delay(StartCheckPeriod, _time, ct))
         {
             if (exit.IsCompleted)
@@ -121,6 +135,7 @@ internal sealed partial class TrafficProcess
                 return next;
             }
         }
+        await abandoned.CancelAsync();
         throw new IOException($"it did not start within {StartTimeout.TotalSeconds} s");
     }
 

@@ -26,7 +26,9 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
     private TaskCompletionSource _nextSync = NewSignal();
     private Task _currentSync = Task.CompletedTask;
     private Task<SafeFileHandle>? _openingAccessLog;
-    private volatile RunningProcess? _process;
+    private volatile RunningProcess? _process, _draining;
+    private Task _drained = Task.CompletedTask;
+    private long? _startedAt;
     private volatile string? _notListening, _failure;
     private volatile bool _isWaitingForRouter = options.Settings.Router is not null;
     private int _failuresInARow;
@@ -42,7 +44,20 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
         ? $"the traffic process, which serves DNS, built-in services and HTTP routes, {trouble}; swarmd restarts it, and logs the cause"
         : null);
 
-    private string? Trouble => _process?.SilentSeconds >= SlowSeconds ? "does not respond" : _failure;
+    /// <summary>The connections to the process, and to its predecessor while that drains.</summary>
+    public IEnumerable<TrafficChannel> Channels => new[] { _process?.Channel, _draining?.Channel }.OfType<TrafficChannel>();
+
+    private string? Trouble
+    {
+        get
+        {
+            if (_process?.SilentSeconds >= SlowSeconds)
+            {
+                return "does not respond";
+            }
+            return _failure ?? (_startedAt is { } started && _time.GetElapsedTime(started) >= StableAfter ? "does not start" : null);
+        }
+    }
 
     /// <summary>Changes the table. The process gets the change at once.</summary>
     public void Change(Action<TrafficTable> change)
@@ -90,7 +105,7 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
         if (Problem is null)
         {
             // The kernel must follow the table even while the process does not.
-            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(SlowSeconds), _time);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(SlowSeconds + 1), _time);
             await UntilAppliedAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         return Problem;
@@ -119,12 +134,14 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
     /// <summary>Call it after <see cref="RunAsync"/> has ended. It stops the process, unless that must outlive the daemon.</summary>
     public async Task LeaveAsync()
     {
+        await _drained;
         if (_process is not { } process)
         {
             return;
         }
         if (!options.OutlivesDaemon())
         {
+            await (_draining?.StopAsync(CancellationToken.None) ?? Task.CompletedTask);
             await process.StopAsync(CancellationToken.None);
             return;
         }
@@ -142,6 +159,7 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
     public void Dispose()
     {
         _process?.Dispose();
+        _draining?.Dispose();
         _listeners.Dispose();
     }
 

@@ -5,8 +5,8 @@ namespace Skep.Node.Traffic;
 /// <summary>What the daemon's side of the traffic process needs from its node.</summary>
 internal sealed record TrafficProcessOptions(string StateDirectory, TrafficSettings Settings, TimeProvider Time)
 {
-    /// <summary>Starts a process for the state directory, and completes with its exit code.</summary>
-    public Func<string, Task<int>> Run { get; init; } = TrafficLauncher.RunAsync;
+    /// <summary>Starts a process for the state directory, and completes with its exit code. The token kills it.</summary>
+    public Func<string, CancellationToken, Task<int>> Run { get; init; } = TrafficLauncher.RunAsync;
 
     /// <summary>Whether the process must continue if the daemon ends now.</summary>
     public Func<bool> OutlivesDaemon { get; init; } = static () => true;

@@ -89,6 +89,21 @@ public sealed class A_router_and_its_daemon(RouterCluster fixture) : IClassFixtu
     }
 
     [Fact]
+    public async Task Keeps_serving_while_the_daemon_cannot_start_because_of_a_mistyped_address()
+    {
+        string address = Router.Flag("--router-http");
+        await StopDaemonAsync();
+
+        Router.Set("--router-http", address.Replace("127.0.0.1", "192.0.2.99", StringComparison.Ordinal));
+        int exitCode = await Router.Start().EndedAsync();
+        string meanwhile = await GetAsync();
+        Router.Set("--router-http", address);
+        Router.Start();
+
+        Assert.Equal((1, "v1"), (exitCode, meanwhile));
+    }
+
+    [Fact]
     public void Runs_only_where_it_is_needed_and_without_access_to_the_state_directory()
     {
         Assert.Empty(_c.Daemons[2].TrafficProcesses);

@@ -201,12 +201,13 @@ public sealed class A_translated_service
     }
 
     [Fact]
-    public void Warns_of_a_route_without_a_port()
+    public void Warns_of_a_route_without_a_port_unless_the_image_may_have_it()
     {
-        const string route = "labels:\n- traefik.http.routers.a.rule=Host(`a`)";
+        const string route = "deploy:\n  labels:\n  - traefik.http.routers.a.rule=Host(`a`)";
 
+        Assert.Empty(Translated.OfWeb("labels:\n- traefik.http.routers.a.rule=Host(`a`)").Warnings);
         Assert.Contains("loadbalancer.server.port", Assert.Single(Translated.OfWeb(route).Warnings));
-        Assert.Empty(Translated.OfWeb(route + "\n- traefik.http.services.a.loadbalancer.server.port=80").Warnings);
+        Assert.Empty(Translated.OfWeb(route + "\n  - traefik.http.services.a.loadbalancer.server.port=80").Warnings);
     }
 
     [Theory]

@@ -44,7 +44,7 @@ internal sealed class LocalTraffic : IAsyncDisposable
         _logs.Dispose();
     }
 
-    private async Task<int> RunProcessAsync(string directory)
+    private async Task<int> RunProcessAsync(string directory, CancellationToken kill)
     {
         using TrafficServer server =
             StartError is null ? new(directory, _ => _logs, TimeProvider.System) : throw new IOException(StartError);

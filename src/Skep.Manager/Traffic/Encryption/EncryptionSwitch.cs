@@ -93,19 +93,16 @@ internal static class EncryptionSwitch
         {
             WireGuardPeer? known = facts.Peers.GetValueOrDefault(node.Id);
 
-            // The node keeps using its key until it learns that the next one is accepted. Whoever missed that would be cut off.
-            if (known is not null && IsRotating(known) && !areAllConnected)
-            {
-                continue;
-            }
-
             // A node that claimed another's key would receive its traffic's address, and cut it off.
             if (EncryptionLabels.OfferOf(node) is not { } offer || (offer.PublicKey != known?.PublicKey && !keys.Add(offer.PublicKey)))
             {
                 continue;
             }
             WireGuardPeer peer = known?.Clone() ?? new() { KeyRotation = settings.KeyRotation };
-            (peer.PublicKey, peer.Port) = (offer.PublicKey, (uint)offer.Port);
+
+            // A node keeps its key until it learns that the next one is accepted. Whoever missed that would be cut off.
+            bool mustWait = known is not null && IsRotating(known) && !areAllConnected;
+            (peer.PublicKey, peer.Port) = (mustWait ? peer.PublicKey : offer.PublicKey, (uint)offer.Port);
             if (known is null || !subnet.Contains(IPAddress.Parse(known.Address)))
             {
                 peer.Address = free.MoveNext() ? free.Current : "";

@@ -29,13 +29,16 @@ internal sealed class RouterCalls(TrafficProcess process, TimeProvider time)
     public async Task UntilDrainedAsync(string taskId, CancellationToken ct)
     {
         await process.UntilAppliedAsync(ct);
-        try
+        foreach (TrafficChannel channel in process.Channels)
         {
-            await (process.Channel?.CallAsync(new TrafficMessage { DrainTaskId = taskId }, ct) ?? Task.CompletedTask);
-        }
-        catch (IOException)
-        {
-            // Its requests have ended with the process.
+            try
+            {
+                await channel.CallAsync(new TrafficMessage { DrainTaskId = taskId }, ct);
+            }
+            catch (IOException)
+            {
+                // Its requests have ended with the process.
+            }
         }
     }
 

@@ -13,6 +13,9 @@ internal sealed class AppliedItems
     /// <summary>Forgets the parts of an update whose daemon has ended.</summary>
     public void AbandonUpdate() => _inUpdate = [];
 
+    /// <summary>Makes the next complete update repeat changes that have failed.</summary>
+    public void ApplyAgain(List<TrafficItem> changes) => changes.ForEach(item => _applied[(item.Kind, item.Key)] = null);
+
     /// <summary>The items of a part that differ, followed by those that a complete update removes.</summary>
     public List<TrafficItem> Apply(TrafficUpdate part)
     {

@@ -22,7 +22,9 @@ public static partial class TrafficProgram
             context.Cancel = true;
             server.Stop("it got SIGTERM");
         });
-        await server.RunAsync(confinement.WithCapabilityAsync, confinement.WhyRoot);
+        Task running = server.RunAsync(confinement.WithCapabilityAsync, confinement.WhyRoot);
+        await Task.WhenAny(running, server.Retired);
+        await running.WaitAsync(TrafficServer.ExitTimeout);
         return 0;
     }
 

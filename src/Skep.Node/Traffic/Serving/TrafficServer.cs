@@ -13,6 +13,9 @@ internal sealed class TrafficServer : IDisposable
     /// <summary>How long open connections may last once another process has the listeners.</summary>
     public static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>The process is gone by then, even if it hangs.</summary>
+    public static readonly TimeSpan ExitTimeout = DrainTimeout + TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(1), FirstUpdateTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Socket _listener;
@@ -34,6 +37,9 @@ internal sealed class TrafficServer : IDisposable
         (_listener, _socketFile) = TrafficSocket.Listen(stateDirectory);
         (_createLogs, _time) = (createLogs, time);
     }
+
+    /// <summary>Completes when the process begins to end.</summary>
+    public Task Retired => _retired.Task;
 
     /// <param name="withCapability">Runs an action on a thread that may set the mark of a socket.</param>
     /// <param name="whyRoot">Why the process could not give up root; null if it has.</param>

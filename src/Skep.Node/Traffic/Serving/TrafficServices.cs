@@ -22,6 +22,7 @@ internal sealed class TrafficServices : IAsyncDisposable
     private readonly DnsService _dns;
     private readonly ServedRelay _relay;
     private readonly ServedRouter? _router;
+    private volatile string? _routerProblem;
 
     // Copies for the next daemon.
     private readonly Envelope _listeners = new(new TrafficMessage());
@@ -56,11 +57,14 @@ internal sealed class TrafficServices : IAsyncDisposable
         try
         {
             _router?.Apply(update, changes, request.Take(TrafficFiles.AccessLog));
+            _routerProblem = update.CompleteKinds.Count > 0 ? null : _routerProblem;
         }
         catch (Exception e)
         {
             // A restart would fail in the same way, and end DNS and the relay too.
             TrafficLog.RoutesNotApplied(_logger, e);
+            _items.ApplyAgain(changes);
+            _routerProblem = $"it has failed to apply an update, so its routes are outdated: {e.Message}; restart swarmd";
         }
 
         Socket? Listener(string name) => request.Take(name) is { } file ? Keep(name, file) : null;
@@ -87,7 +91,7 @@ internal sealed class TrafficServices : IAsyncDisposable
             case Case.Metrics:
                 return new() { Metrics = CollectMetrics() };
             case Case.Report when _router is not null:
-                return new() { Report = _router.Router.TakeReport() };
+                return new() { Report = new(_router.Router.TakeReport()) { Problems = { new[] { _routerProblem }.OfType<string>() } } };
             case Case.LogQuery when _router is not null:
                 return new() { LogResult = _router.Router.Find(request.LogQuery) };
             case Case.DrainTaskId when _router is not null:

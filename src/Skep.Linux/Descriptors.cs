@@ -11,7 +11,7 @@ public static unsafe partial class Descriptors
     /// <summary>The most descriptors in one message.</summary>
     public const int MaxPerMessage = 8;
 
-    private const int SocketLevel = 1, Rights = 1;
+    private const int SocketLevel = 1, PassFiles = 1;
     private const int DoNotWait = 0x40, NoSignal = 0x4000, CloseOnExec = 0x4000_0000;
 
     /// <summary>Returns another descriptor for the same open file or socket.</summary>
@@ -67,7 +67,7 @@ public static unsafe partial class Descriptors
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(files.Count, MaxPerMessage);
         var control =
-            new Control { Length = (nuint)(Control.HeaderBytes + (sizeof(int) * files.Count)), Level = SocketLevel, Type = Rights };
+            new Control { Length = (nuint)(Control.HeaderBytes + (sizeof(int) * files.Count)), Level = SocketLevel, Type = PassFiles };
         for (int i = 0; i < files.Count; i++)
         {
             ObjectDisposedException.ThrowIf(files[i].IsClosed, files[i]);
@@ -94,7 +94,7 @@ public static unsafe partial class Descriptors
             var vector = new Vector(start, (nuint)bytes.Length);
             var message = new Message { Vectors = &vector, VectorCount = 1, Control = &control, ControlLength = (nuint)sizeof(Control) };
             int? count = Result(ReceiveMessage(socket.SafeHandle, &message, DoNotWait | CloseOnExec), "receive from a Unix socket");
-            if (count is not null && control is { Level: SocketLevel, Type: Rights })
+            if (count is not null && control is { Level: SocketLevel, Type: PassFiles })
             {
                 for (int i = 0; i < ((int)control.Length - Control.HeaderBytes) / sizeof(int); i++)
                 {

@@ -78,7 +78,7 @@ internal sealed class Rig : IDisposable
                 "-s", socket, "service", "create", "--name", "backend", "--runtime", "process", "--command", "/usr/sbin/haproxy",
                 "--args=-f", $"--args={backend}", "--route", $"{Host}:{BackendPort}",
             ]);
-        await UntilSucceedsAsync("the router", "test", "-S", PathOf("state/traffic.sock"));
+        await UntilSucceedsAsync("the router", "/usr/bin/test", "-S", PathOf("state/traffic.sock"));
         return new Proxy("Skep", TrafficProcess(), port);
     }
 

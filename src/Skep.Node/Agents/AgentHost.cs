@@ -101,7 +101,12 @@ internal sealed partial class AgentHost : IAsyncDisposable
             ReportDataPlane,
             time,
             logs.CreateLogger<DataPlaneFeed>());
-        _traffic = new NodeTraffic(node, containers.BuiltInClients, () => [.. remotes.All.Select(AddressOf)], TrafficOutlivesDaemon);
+        _traffic = new NodeTraffic(
+            node,
+            RouterFlags.Settings(options.ServiceFlags),
+            containers.BuiltInClients,
+            () => [.. remotes.All.Select(AddressOf)],
+            TrafficOutlivesDaemon);
         string disk = $"{new DriveInfo(options.StateDirectory).TotalSize >> 20}m";
         _agent = new NodeAgent(
             new AgentOptions

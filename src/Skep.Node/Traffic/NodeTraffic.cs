@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Skep.Agent.Executors.Docker;
 using Skep.Networking;
 using Skep.Node.Metrics;
-using Skep.Node.Services.Router;
 using Skep.V1;
 
 namespace Skep.Node.Traffic;
@@ -17,14 +16,19 @@ internal sealed class NodeTraffic : IDisposable
 
     /// <param name="managers">Returns the managers' current addresses.</param>
     /// <param name="outlivesDaemon">Whether the process must continue if the daemon ends now.</param>
-    public NodeTraffic(NodeContext node, BuiltInClients clients, Func<IReadOnlyList<string>> managers, Func<bool> outlivesDaemon)
+    public NodeTraffic(
+        NodeContext node,
+        TrafficSettings.Types.Router? router,
+        BuiltInClients clients,
+        Func<IReadOnlyList<string>> managers,
+        Func<bool> outlivesDaemon)
     {
         ILogger logger = node.Logger<TrafficProcess>();
         _exportsMetrics = node.Options.MetricsAddress is not null || node.Options.OtlpEndpoint is not null;
         var settings = new TrafficSettings
         {
             Build = TrafficLauncher.Build,
-            Router = RouterFlags.Settings(node.Options.ServiceFlags),
+            Router = router,
             LogLevel = (int)Enum.GetValues<LogLevel>().FirstOrDefault(logger.IsEnabled, LogLevel.None),
             ExportsMetrics = _exportsMetrics,
         };

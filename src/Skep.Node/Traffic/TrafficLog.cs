@@ -28,4 +28,11 @@ internal static partial class TrafficLog
 
     [LoggerMessage(8750, LogLevel.Error, "The router failed to apply a change of the endpoint table")]
     public static partial void RoutesNotApplied(ILogger logger, Exception exception);
+
+    [LoggerMessage(
+        8666,
+        LogLevel.Warning,
+        "swarmd may open only {Limit} files, so the router accepts fewer than 10,000 connections. Raise the hard limit to at least "
+        + "{Recommended}: LimitNOFILE in the systemd unit, or ulimit -n")]
+    public static partial void FewFiles(ILogger logger, long limit, long recommended);
 }

@@ -260,8 +260,8 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
             return;
         }
         _openingAccessLog ??= Task.Run(() => Skep.Router.HttpRouter.OpenAccessLog(path), CancellationToken.None);
-        TimeSpan patience = waits ? Heartbeat : Heartbeat / 100;
-        await ((Task)_openingAccessLog).WaitAsync(patience, _time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        TimeSpan timeout = waits ? Heartbeat : Heartbeat / 100;
+        await ((Task)_openingAccessLog).WaitAsync(timeout, _time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_openingAccessLog is not { IsCompleted: true } opened)
         {
             return;

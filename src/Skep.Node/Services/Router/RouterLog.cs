@@ -21,11 +21,4 @@ internal static partial class RouterLog
 
     [LoggerMessage(8665, LogLevel.Information, "The router's certificates are saved again")]
     public static partial void Saved(ILogger logger);
-
-    [LoggerMessage(
-        8666,
-        LogLevel.Warning,
-        "swarmd may open only {Limit} files, so the router accepts fewer than 10,000 connections. Raise the hard limit to at least "
-        + "{Recommended}: LimitNOFILE in the systemd unit, or ulimit -n")]
-    public static partial void FewFiles(ILogger logger, long limit, long recommended);
 }

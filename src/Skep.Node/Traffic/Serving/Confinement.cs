@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Skep.Linux;
-using Skep.Node.DataPlane;
 
 namespace Skep.Node.Traffic.Serving;
 

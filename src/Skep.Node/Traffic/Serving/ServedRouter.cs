@@ -6,7 +6,6 @@ using Microsoft.Win32.SafeHandles;
 using Skep.Linux;
 using Skep.Networking;
 using Skep.Node.Addresses;
-using Skep.Node.Services.Router;
 using Skep.Router;
 using Skep.V1;
 using Kind = Skep.V1.TrafficItem.Types.Kind;
@@ -31,7 +30,7 @@ internal sealed class ServedRouter : IAsyncDisposable
         // Before the router derives its limits from it.
         if (OpenFileLimit.Raise() is < OpenFileLimit.Recommended and var limit)
         {
-            RouterLog.FewFiles(logs.CreateLogger<ServedRouter>(), limit, OpenFileLimit.Recommended);
+            TrafficLog.FewFiles(logs.CreateLogger<ServedRouter>(), limit, OpenFileLimit.Recommended);
         }
         static string? OrNull(string text) => text.Length > 0 ? text : null;
         IPEndPoint? http = OrNull(settings.Http) is null ? null : IPEndPoint.Parse(settings.Http);

@@ -2,9 +2,9 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.InteropServices;
 
-namespace Skep.Node.DataPlane;
+namespace Skep.Node;
 
-/// <summary>Drops root privileges once the data plane's ports are open.</summary>
+/// <summary>Drops root privileges once a process has opened its ports and sockets.</summary>
 internal static unsafe partial class Privileges
 {
     // struct passwd of the C library: two pointers, then the two ids.

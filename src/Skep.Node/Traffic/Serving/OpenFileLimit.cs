@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Skep.Node.Services.Router;
+namespace Skep.Node.Traffic.Serving;
 
 /// <summary>The process's limit of open files, of which each connection takes one.</summary>
 internal static partial class OpenFileLimit

@@ -286,8 +286,8 @@ public sealed partial class NodeNetwork : IAsyncDisposable
         }
         catch (IOException e)
         {
-            _notSaved ??= $"cannot save the endpoint table in {_options.Directory}: {e.Message}; until it is saved, names do not resolve "
-                + "after a restart of swarmd without managers";
+            _notSaved ??= $"cannot save the endpoint table in {_options.Directory}: {e.Message}; until it is saved, names and routes are "
+                + "missing after a reboot without managers";
         }
     }
 

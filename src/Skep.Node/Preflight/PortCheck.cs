@@ -36,10 +36,13 @@ internal static class PortCheck
 
     private static string Good(WantedPort[] needed)
     {
-        string ports = string.Join(", ", needed.Select(static port => port.Listen.Port));
-        return needed.Length == 0 ? "not needed: this node is a worker"
-            : needed.FirstOrDefault(static port => port.Holder is not null)?.Holder is { } own ? $"this node's own {own} serves {ports}"
-            : $"available: {ports}";
+        if (needed.Length == 0)
+        {
+            return "not needed: this node is a worker";
+        }
+        WantedPort[] held = Array.FindAll(needed, static port => port.Holder is not null);
+        static string List(WantedPort[] ports) => string.Join(", ", ports.Select(static port => port.Listen.Port));
+        return held is [var first, ..] ? $"this node's own {first.Holder} serves {List(held)}" : $"available: {List(needed)}";
     }
 
     private static IPEndPoint Next(IPEndPoint listen) =>

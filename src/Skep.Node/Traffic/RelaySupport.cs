@@ -22,6 +22,7 @@ internal sealed class RelaySupport(
     private NodeIdentity? _issuer;
     private RelaySettings _settings = new();
     private RelayClients? _clients;
+    private volatile bool _isPrepared;
 
     /// <summary>Opens streams with the node's own certificate.</summary>
     public BuiltInServers Servers { get; } = new(RelayDialer.As(identity), managers, new Random(), time);
@@ -54,12 +55,17 @@ internal sealed class RelaySupport(
         {
             table.SetRelay(settings);
         }
-        (_issuer, _settings) = (current, settings);
+        (_issuer, _settings, _isPrepared) = (current, settings, true);
     });
 
     /// <summary>Responds to a request of the traffic process.</summary>
     public async Task<Envelope> ServeAsync(Envelope request, CancellationToken ct)
     {
+        // The agent has yet to resume its tasks, so the process knows them better.
+        if (!_isPrepared)
+        {
+            throw new IOException("swarmd is starting");
+        }
         using var timeout = new CancellationTokenSource(BuiltInRelay.SetupTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         try

@@ -19,7 +19,7 @@ internal static class TrafficLauncher
 
     /// <summary>Starts a process, and completes with its exit code.</summary>
     /// <exception cref="IOException">It cannot be started.</exception>
-    public static async Task<int> RunAsync(string stateDirectory, CancellationToken kill)
+    public static async Task<int> RunAsync(string stateDirectory, bool hasRouter, CancellationToken kill)
     {
         string program = FindProgram();
         var start = new ProcessStartInfo(program, [TrafficProgram.Command, stateDirectory])
@@ -37,6 +37,11 @@ internal static class TrafficLauncher
 
         // .NET looks for a user's certificates there, and fails without a name.
         start.Environment["HOME"] = "/nonexistent";
+        if (!hasRouter)
+        {
+            // DNS and the relay leave little garbage, and collecting it every 2 MiB keeps the process small. The number is hexadecimal.
+            start.Environment["DOTNET_GCgen0MaxBudget"] = "200000";
+        }
         try
         {
             using Process process = Process.Start(start)!;

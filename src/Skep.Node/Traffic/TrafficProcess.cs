@@ -168,7 +168,7 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
     // Returns why the process is not up to date, or null.
     private async Task<string?> TrySyncAsync(CancellationToken ct)
     {
-        bool needsDns, needsRelay;
+        bool needsDns, needsRelay, hasTable;
         TaskCompletionSource sync;
         List<TrafficUpdate> parts;
         bool isReplaced = !options.Settings.Equals(_process?.Settings);
@@ -178,7 +178,7 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
             {
                 return _process is { Channel.Closed: { IsCompleted: true } closed } ? closed.Result : null;
             }
-            (needsDns, needsRelay) = (_table.NeedsDns, _table.NeedsRelay);
+            (needsDns, needsRelay, hasTable) = (_table.NeedsDns, _table.NeedsRelay, _table.HasEndpointTable);
             bool isNeeded = needsDns || needsRelay || options.Settings.Router is not null;
             parts = _table.Take(isFirst: isNeeded && (isReplaced || !_process!.IsUpdated));
             (sync, _nextSync, _currentSync) = (_nextSync, NewSignal(), _nextSync.Task);
@@ -186,11 +186,14 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
         try
         {
             _notListening = (needsDns ? _listeners.TryOpenDns() : null) ?? (needsRelay ? _listeners.TryOpenRelay() : null);
+
+            // If the saved table is lost, as on a full disk, a successor would know no name and no route until the managers respond.
+            bool mustWaitForTable = isReplaced && !hasTable && _process is { Channel.Closed.IsCompleted: false };
             if (!needsDns && !needsRelay && options.Settings.Router is null)
             {
                 await StopAsync(ct);
             }
-            else
+            else if (!mustWaitForTable)
             {
                 await (isReplaced ? ReplaceAsync(parts, ct) : SendAsync(_process!, parts, options.OutlivesDaemon(), ct));
                 NoteSuccess();

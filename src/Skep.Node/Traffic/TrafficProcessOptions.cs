@@ -6,7 +6,8 @@ namespace Skep.Node.Traffic;
 internal sealed record TrafficProcessOptions(string StateDirectory, TrafficSettings Settings, TimeProvider Time)
 {
     /// <summary>Starts a process for the state directory, and completes with its exit code. The token kills it.</summary>
-    public Func<string, CancellationToken, Task<int>> Run { get; init; } = TrafficLauncher.RunAsync;
+    public Func<string, CancellationToken, Task<int>> Run { get; init; } =
+        (directory, kill) => TrafficLauncher.RunAsync(directory, hasRouter: Settings.Router is not null, kill);
 
     /// <summary>Whether the process must continue if the daemon ends now.</summary>
     public Func<bool> OutlivesDaemon { get; init; } = static () => true;

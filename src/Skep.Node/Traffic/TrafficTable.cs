@@ -12,10 +12,12 @@ internal sealed class TrafficTable
     private readonly Dictionary<(Kind, string), TrafficItem> _items = [], _unsentItems = [];
     private readonly TrafficUpdate _values = new();
     private TrafficUpdate _unsentValues = new();
-    private bool _hasEndpointTable, _servesRoutes = true, _mustSendAll;
+    private bool _servesRoutes = true, _mustSendAll;
 
     /// <summary>Whether the node's networking has reported its state. Until then, the table lacks what a running process has.</summary>
     public bool IsLoaded { get; private set; }
+
+    public bool HasEndpointTable { get; private set; }
 
     /// <summary>Once they are true, these two stay true, so that the process does not end and start with each task.</summary>
     public bool NeedsDns { get; private set; }
@@ -27,9 +29,9 @@ internal sealed class TrafficTable
 
     public void Apply(TrafficChanges changes)
     {
-        _mustSendAll |= !IsLoaded || _hasEndpointTable != changes.HasTable
+        _mustSendAll |= !IsLoaded || HasEndpointTable != changes.HasTable
             || (changes.NeedsDns && !NeedsDns) || (changes.NeedsRelay && !NeedsRelay);
-        (IsLoaded, _hasEndpointTable) = (true, changes.HasTable);
+        (IsLoaded, HasEndpointTable) = (true, changes.HasTable);
         (NeedsDns, NeedsRelay) = (NeedsDns || changes.NeedsDns, NeedsRelay || changes.NeedsRelay);
         Put(changes.Items);
         if (changes.HasTable && !Equals(changes.Paths, _values.Paths))
@@ -95,11 +97,11 @@ internal sealed class TrafficTable
     private List<Kind> KnownKinds()
     {
         List<Kind> kinds = [Kind.DnsClient, Kind.Certificate];
-        if (_hasEndpointTable)
+        if (HasEndpointTable)
         {
             kinds.Add(Kind.Name);
         }
-        if (_hasEndpointTable || !_servesRoutes)
+        if (HasEndpointTable || !_servesRoutes)
         {
             kinds.Add(Kind.Route);
         }

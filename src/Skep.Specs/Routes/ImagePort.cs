@@ -10,7 +10,7 @@ public static class ImagePort
 {
     /// <summary>The problem of such a route until a task has reported its port.</summary>
     public const string Unknown =
-        "no task has started with an image that exposes exactly one TCP port; if none will, set the label "
+        "its port is unknown: no task has started yet, or its image exposes no TCP port or several. In that case, set the label "
         + "traefik.http.services.NAME.loadbalancer.server.port";
 
     /// <summary>Stands for the port while the labels are read.</summary>

@@ -91,7 +91,7 @@ internal static class ClusterUpgradeCommand
         else
         {
             s.Output.WriteLine(
-                all > 0 ? $"{all} nodes were upgraded."
+                all > 0 ? $"{all} {(all == 1 ? "node was" : "nodes were")} upgraded."
                 : plan.Done.Count > 0 && plan.Unsupported.Count == 0 ? "Every node already runs these binaries."
                 : "No node was upgraded.");
             if (await TryAsync(() => StatusAsync(s, ct)) is { CanFinalizeUpgrade: true })

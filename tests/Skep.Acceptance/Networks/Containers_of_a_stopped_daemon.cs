@@ -23,12 +23,12 @@ public sealed class Containers_of_a_stopped_daemon(SharedLan.Fixture shared)
             "service", "create", "--name", "orphan", "--image", "kcat", "--command", "sleep,600", "--stop-grace-period", "0s", c[3].Only,
             "--network", "orphans", "--label", "skep.uses=streams,coordination");
         LanTask task = (await c.TasksAsync("orphan", 1))[0];
-        IPAddress vip = await c.VirtualIPAsync("orphan", "orphans");
+        IPAddress own = task.AddressOn("orphans");
         using Socket session = await task.Network.ConnectAsync(Coordination, SocketType.Stream, TestContext.Current.CancellationToken);
         await OpenSessionAsync(session);
         async Task ResolvesAsync() =>
             Assert.Contains(
-                $"Address: {vip}\n", (await task.RunAsync("busybox nslookup -type=a orphan.")).Output, StringComparison.Ordinal);
+                $"Address: {own}\n", (await task.RunAsync("busybox nslookup -type=a tasks.orphan.")).Output, StringComparison.Ordinal);
         async Task WorksAsync()
         {
             await PingAsync(session);

@@ -104,6 +104,21 @@ public sealed class A_router_and_its_daemon(RouterCluster fixture) : IClassFixtu
     }
 
     [Fact]
+    public async Task Is_not_replaced_by_a_process_without_routes_if_the_saved_table_is_lost()
+    {
+        int previous = TrafficProcess;
+        await StopDaemonAsync();
+        File.Delete(Path.Combine(Router.StateDirectory, "worker", "endpoints"));
+        Router.Set("--router-health-path", "/router-health");
+
+        await UnderLoadAsync(_ =>
+        {
+            Router.Start();
+            return Wait.Until("the previous process has drained", () => !Posix.Runs(previous));
+        });
+    }
+
+    [Fact]
     public void Runs_only_where_it_is_needed_and_without_access_to_the_state_directory()
     {
         Assert.Empty(_c.Daemons[2].TrafficProcesses);
@@ -137,7 +152,7 @@ public sealed class A_router_and_its_daemon(RouterCluster fixture) : IClassFixtu
         else if (cause == "stop-traffic")
         {
             string[] command = ["stop-traffic", "-d", Router.StateDirectory];
-            Assert.Contains("in use by another swarmd", (await Shell.RunAsync(Programs.Swarmd, command)).Errors, StringComparison.Ordinal);
+            Assert.Contains("stop it first", (await Shell.RunAsync(Programs.Swarmd, command)).Errors, StringComparison.Ordinal);
             await StopDaemonAsync();
             Assert.Equal("Stopped the traffic process.\n", (await Shell.RunAsync(Programs.Swarmd, command)).Ok);
         }
@@ -225,7 +240,7 @@ public sealed class A_router_and_its_daemon(RouterCluster fixture) : IClassFixtu
                 Interlocked.Increment(ref served);
             }
         }
-        Task load = Task.WhenAll(PostAsync(closes: false), PostAsync(closes: true), ForwardedAsync());
+        var load = Task.WhenAll(PostAsync(closes: false), PostAsync(closes: true), ForwardedAsync());
         try
         {
             await act(() =>

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
+using Skep.Node.StateFiles;
 
 namespace Skep.Node.Traffic.Serving;
 
@@ -37,7 +38,11 @@ public static partial class TrafficProgram
         {
             throw new NodeStartException($"--state-dir {stateDirectory}: no such directory; specify the one of the node's daemon");
         }
-        using var held = StateFiles.StateLock.Take(stateDirectory);
+        if (DaemonProcess.Find(stateDirectory) is { } daemon)
+        {
+            throw new NodeStartException($"swarmd (pid {daemon}) is running, and would start the traffic process again; stop it first");
+        }
+        using var held = StateLock.Take(stateDirectory);
         return await TrafficProcess.StopAsync(stateDirectory, TimeProvider.System, ct);
     }
 

@@ -22,6 +22,7 @@ internal sealed class RelaySupport(
     private NodeIdentity? _issuer;
     private RelaySettings _settings = new();
     private RelayClients? _clients;
+    private CancellationToken _stopping;
     private volatile bool _isPrepared;
 
     /// <summary>Opens streams with the node's own certificate.</summary>
@@ -30,6 +31,7 @@ internal sealed class RelaySupport(
     /// <summary>Keeps the table up to date, once the node has a task with <c>skep.uses</c>.</summary>
     public async Task RunAsync(TrafficProcess process, CancellationToken ct)
     {
+        _stopping = ct;
         using var timer = new PeriodicTimer(Period, time);
         while (await timer.WaitForNextTickAsync(ct))
         {
@@ -61,11 +63,6 @@ internal sealed class RelaySupport(
     /// <summary>Responds to a request of the traffic process.</summary>
     public async Task<Envelope> ServeAsync(Envelope request, CancellationToken ct)
     {
-        // The agent has yet to resume its tasks, so the process knows them better.
-        if (!_isPrepared)
-        {
-            throw new IOException("swarmd is starting");
-        }
         using var timeout = new CancellationTokenSource(BuiltInRelay.SetupTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         try
@@ -74,7 +71,7 @@ internal sealed class RelaySupport(
             {
                 { Dial: { } dial } when Destination.Of((int)dial.Port) is { } to => await DialAsync(to, dial.TaskId, either.Token, ct),
                 { ClientAddress: var text } when IPAddress.TryParse(text, out IPAddress? address) =>
-                    new(new TrafficMessage { Client = await clients.FindAsync(address, either.Token) }),
+                    new(new TrafficMessage { Client = await FindAsync(address, either.Token) }),
                 _ => throw new IOException("the daemon does not know this request"),
             };
         }
@@ -93,6 +90,16 @@ internal sealed class RelaySupport(
             // Either side ends the connection by closing it.
             await TwoWayCopy.RunAsync(client, server, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    // The agent has no tasks before it has resumed them, and while it stops. The process then uses its own list.
+    private async Task<RelayClient?> FindAsync(IPAddress address, CancellationToken ct)
+    {
+        bool hadTasks = _isPrepared;
+        RelayClient? client = await clients.FindAsync(address, ct);
+        return client is not null || (hadTasks && !_stopping.IsCancellationRequested)
+            ? client
+            : throw new IOException("swarmd is starting or stopping");
     }
 
     // The process gets only the client's bytes, never a stream on which it could speak for the node.
@@ -125,6 +132,7 @@ internal sealed class RelaySupport(
         try
         {
             RelayClients running = await clients.ListAsync(ct);
+            ct.ThrowIfCancellationRequested();
             if (!running.Equals(_clients))
             {
                 process.Change(table => table.SetRelayClients(running));

@@ -37,6 +37,7 @@ public sealed class Containers_of_a_stopped_daemon(SharedLan.Fixture shared)
             Assert.Contains(" brokers:", (await task.RunAsync("kcat -b streams.skep.internal:9092 -L -m 15")).Ok, StringComparison.Ordinal);
         }
         await WorksAsync();
+        _ = (await task.RunAsync($"(while [ ! -e /done ] && busybox usleep 20000; do echo \"$({Ruok})\"; done) >/responses 2>&1 &")).Ok;
         try
         {
             daemon.Signal(Posix.Stop);
@@ -53,7 +54,9 @@ public sealed class Containers_of_a_stopped_daemon(SharedLan.Fixture shared)
 
         await c.UntilAsync(
             "the daemon has found the process", () => Task.FromResult(daemon.Log.Contains("serving since before this start")));
+        await c.Skep.ReadyAsync(3);
         await WorksAsync();
+        Assert.Equal("imok\n", (await task.RunAsync(": >/done; busybox sort -u /responses")).Ok);
         Posix.Signal(Assert.Single(daemon.TrafficProcesses), Posix.Kill);
         await ResolvesAsync();
         await c.UntilAsync("the relay is back", async () => (await task.RunAsync(Ruok)).Output == "imok");

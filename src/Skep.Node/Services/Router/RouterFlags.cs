@@ -67,9 +67,12 @@ internal static class RouterFlags
     /// <summary>Explains why its ports cannot be opened.</summary>
     public static NodeStartException NotListening(ParseResult flags, IOException error)
     {
-        string advice = error.GetBaseException() is SocketException { SocketErrorCode: SocketError.AccessDenied }
-            ? "run swarmd as root, or choose ports above 1023"
-            : "choose another address, or stop the process that uses it";
+        string advice = (error.GetBaseException() as SocketException)?.SocketErrorCode switch
+        {
+            SocketError.AccessDenied => "run swarmd as root, or choose ports above 1023",
+            SocketError.AddressNotAvailable => "choose one of this machine's addresses",
+            _ => "choose another address, or stop the process that uses it",
+        };
         return new($"{Describe(flags)}: {error.Message.TrimEnd('.')}; {advice}", error);
     }
 

@@ -114,6 +114,9 @@ public sealed partial class Interfaces_of_a_release
         let factory = InstrumentFactory().Match($"{(call.Expression as MemberAccessExpressionSyntax)?.Name}")
         where factory.Success
         from name in StringValues.Evaluate(call.ArgumentList.Arguments[0].Expression, tree)
+
+        // The daemon repeats the traffic process's instruments, which are found where that creates them.
+        where name != StringValues.Unknown || Path.GetFileName(path) != "TrafficMeter.cs"
         select $"{factory.Groups["type"].Value} {name}";
 
     /// <param name="atLeast">Fewer released names mean that they were not read properly.</param>

@@ -106,7 +106,8 @@ public sealed partial class Interfaces_of_a_release
         AssertKept(released, current, atLeast: 80);
     }
 
-    // Instruments are created all over a running cluster, so both sides are read from the sources.
+    // Instruments are created all over a running cluster, so both sides are read from the sources. TrafficMeter only repeats the
+    // traffic process's instruments, which are found where that creates them.
     private static IEnumerable<string> Metrics(SourceTree tree) =>
         from path in tree.Paths("src", ".cs")
         where InstrumentFactory().IsMatch(tree[path])
@@ -114,8 +115,6 @@ public sealed partial class Interfaces_of_a_release
         let factory = InstrumentFactory().Match($"{(call.Expression as MemberAccessExpressionSyntax)?.Name}")
         where factory.Success
         from name in StringValues.Evaluate(call.ArgumentList.Arguments[0].Expression, tree)
-
-        // The daemon repeats the traffic process's instruments, which are found where that creates them.
         where name != StringValues.Unknown || Path.GetFileName(path) != "TrafficMeter.cs"
         select $"{factory.Groups["type"].Value} {name}";
 

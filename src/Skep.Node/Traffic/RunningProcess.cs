@@ -29,6 +29,9 @@ internal sealed partial class RunningProcess(TrafficChannel channel, TimeProvide
     /// <summary>Whether it has had an update from this daemon.</summary>
     public bool IsUpdated { get; set; }
 
+    /// <summary>False once it has applied an update that takes the routes and keys away.</summary>
+    public bool MayHaveRoutes { get; set; } = true;
+
     /// <summary>Whether an earlier daemon has started it.</summary>
     public bool IsAdopted { get; set; }
 

@@ -26,6 +26,16 @@ internal static partial class TrafficLog
     [LoggerMessage(7266, LogLevel.Warning, "Containers cannot open connections to built-in services while swarmd is stopped: {Reason}")]
     public static partial void RelayNotPrepared(ILogger logger, string reason);
 
+    [LoggerMessage(
+        7267,
+        LogLevel.Warning,
+        "Stopping the previous traffic process, pid {Pid}, although it has no successor: this node may no longer route")]
+    public static partial void StopsRevoked(ILogger logger, int pid);
+
+    [LoggerMessage(
+        7268, LogLevel.Information, "The previous traffic process keeps serving until the managers have sent the endpoint table")]
+    public static partial void WaitsForTable(ILogger logger);
+
     [LoggerMessage(8750, LogLevel.Error, "The router failed to apply a change of the endpoint table")]
     public static partial void RoutesNotApplied(ILogger logger, Exception exception);
 

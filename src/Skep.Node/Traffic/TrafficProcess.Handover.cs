@@ -139,6 +139,28 @@ internal sealed partial class TrafficProcess
         throw new IOException($"it did not start within {StartTimeout.TotalSeconds} s");
     }
 
+    private bool HasMissedRevocation(RunningProcess process)
+    {
+        lock (_gate)
+        {
+            return !_table.ServesRoutes && process is { MayHaveRoutes: true, Settings.Router: not null };
+        }
+    }
+
+    // The previous daemon's process gets no updates while it waits for its successor. It may be outdated, but must not keep the routes and
+    // keys of a node that may no longer route. The daemon keeps the listeners.
+    private async Task StopRevokedPredecessorAsync(CancellationToken ct)
+    {
+        if (_process is { IsUpdated: false } process && HasMissedRevocation(process)
+            && _time.GetElapsedTime(process.ConnectedAt) >= StableAfter)
+        {
+            TrafficLog.StopsRevoked(logger, process.Channel.PeerProcessId);
+            await process.StopAsync(ct);
+            _process = null;
+            process.Dispose();
+        }
+    }
+
     private async Task StopAsync(CancellationToken ct)
     {
         if (_process is { } process)

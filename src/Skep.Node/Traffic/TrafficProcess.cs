@@ -31,6 +31,7 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
     private long? _startedAt;
     private volatile string? _notListening, _failure;
     private volatile bool _isWaitingForRouter = options.Settings.Router is not null;
+    private bool _hasWaitedForTable;
     private int _failuresInARow;
     private long _restarts;
 
@@ -116,6 +117,7 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
     {
         while (true)
         {
+            await StopRevokedPredecessorAsync(ct);
             if (await TrySyncAsync(ct) is { } reason)
             {
                 await RecoverAsync(reason, ct);
@@ -139,7 +141,7 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
         {
             return;
         }
-        if (!options.OutlivesDaemon())
+        if (!options.OutlivesDaemon() || HasMissedRevocation(process))
         {
             await (_draining?.StopAsync(CancellationToken.None) ?? Task.CompletedTask);
             await process.StopAsync(CancellationToken.None);
@@ -168,7 +170,7 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
     // Returns why the process is not up to date, or null.
     private async Task<string?> TrySyncAsync(CancellationToken ct)
     {
-        bool needsDns, needsRelay, hasTable;
+        bool needsDns, needsRelay, hasTable, servesRoutes;
         TaskCompletionSource sync;
         List<TrafficUpdate> parts;
         bool isReplaced = !options.Settings.Equals(_process?.Settings);
@@ -179,6 +181,7 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
                 return _process is { Channel.Closed: { IsCompleted: true } closed } ? closed.Result : null;
             }
             (needsDns, needsRelay, hasTable) = (_table.NeedsDns, _table.NeedsRelay, _table.HasEndpointTable);
+            servesRoutes = _table.ServesRoutes;
             bool isNeeded = needsDns || needsRelay || options.Settings.Router is not null;
             parts = _table.Take(isFirst: isNeeded && (isReplaced || !_process!.IsUpdated));
             (sync, _nextSync, _currentSync) = (_nextSync, NewSignal(), _nextSync.Task);
@@ -193,9 +196,14 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
             {
                 await StopAsync(ct);
             }
-            else if (!mustWaitForTable)
+            else if (mustWaitForTable)
+            {
+                NoteWaitForTable();
+            }
+            else
             {
                 await (isReplaced ? ReplaceAsync(parts, ct) : SendAsync(_process!, parts, options.OutlivesDaemon(), ct));
+                _process!.MayHaveRoutes = servesRoutes;
                 NoteSuccess();
             }
             sync.SetResult();
@@ -207,6 +215,15 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
             _ = _nextSync.Task.ContinueWith(_ => sync.SetResult(), TaskScheduler.Default);
             return e.Message;
         }
+    }
+
+    private void NoteWaitForTable()
+    {
+        if (!_hasWaitedForTable)
+        {
+            TrafficLog.WaitsForTable(logger);
+        }
+        _hasWaitedForTable = true;
     }
 
     private void NoteSuccess()

@@ -12,12 +12,15 @@ internal sealed class TrafficTable
     private readonly Dictionary<(Kind, string), TrafficItem> _items = [], _unsentItems = [];
     private readonly TrafficUpdate _values = new();
     private TrafficUpdate _unsentValues = new();
-    private bool _servesRoutes = true, _mustSendAll;
+    private bool _mustSendAll;
 
     /// <summary>Whether the node's networking has reported its state. Until then, the table lacks what a running process has.</summary>
     public bool IsLoaded { get; private set; }
 
     public bool HasEndpointTable { get; private set; }
+
+    /// <summary>False while the node may not route.</summary>
+    public bool ServesRoutes { get; private set; } = true;
 
     /// <summary>Once they are true, these two stay true, so that the process does not end and start with each task.</summary>
     public bool NeedsDns { get; private set; }
@@ -57,7 +60,7 @@ internal sealed class TrafficTable
     }
 
     /// <summary>Gives the router its routes, or takes them away.</summary>
-    public void ServeRoutes(bool serves) => (_mustSendAll, _servesRoutes) = (_mustSendAll || serves != _servesRoutes, serves);
+    public void ServeRoutes(bool serves) => (_mustSendAll, ServesRoutes) = (_mustSendAll || serves != ServesRoutes, serves);
 
     public void SetChallenges(IEnumerable<AcmeChallenge> all) =>
         _values.Challenges = _unsentValues.Challenges = new() { Challenges = { all } };
@@ -71,7 +74,7 @@ internal sealed class TrafficTable
     public List<TrafficUpdate> Take(bool isFirst)
     {
         bool sendsAll = isFirst || _mustSendAll;
-        IEnumerable<TrafficItem> items = (sendsAll ? _items : _unsentItems).Values.Where(item => _servesRoutes || item.Kind != Kind.Route);
+        IEnumerable<TrafficItem> items = (sendsAll ? _items : _unsentItems).Values.Where(item => ServesRoutes || item.Kind != Kind.Route);
 
         // Paths come before the tasks that need them.
         List<TrafficUpdate> parts = [sendsAll ? _values.Clone() : _unsentValues];
@@ -101,7 +104,7 @@ internal sealed class TrafficTable
         {
             kinds.Add(Kind.Name);
         }
-        if (HasEndpointTable || !_servesRoutes)
+        if (HasEndpointTable || !ServesRoutes)
         {
             kinds.Add(Kind.Route);
         }

@@ -39,7 +39,7 @@ public sealed class RouterSessionTests : IAsyncLifetime
     private readonly Leader _leader = new();
     private readonly AgentSessions _sessions = new();
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false });
-    private CancellationTokenSource _session = new();
+    private CancellationTokenSource _session = new(), _daemon = new();
     private Task _offering = Task.CompletedTask, _running = Task.CompletedTask;
     private WebApplication _app = null!;
     private GrpcChannel _channel = null!;
@@ -64,25 +64,19 @@ public sealed class RouterSessionTests : IAsyncLifetime
         _certificates = new(file, static () => null, TimeProvider.System, _log);
         _traffic = new(_directory, _log);
         await _traffic.StartAsync();
-        var feed = new RouterFeed(_traffic.Process, _certificates);
-        feed.Load();
-        var routes = new EndpointEntry { Key = "routes", Routes = new() { ServiceId = "s", ServiceName = "shop", Routes = { Route } } };
-        TrafficItem item = new() { Kind = TrafficItem.Types.Kind.Route, Key = routes.Key, Entry = routes };
-        await _traffic.Process.ServeAsync(new([item], new(), HasTable: true, NeedsDns: false, NeedsRelay: false));
-        await _traffic.Process.UntilAppliedAsync(Ct);
-        var calls = new RouterCalls(_traffic.Process, TimeProvider.System);
         _offering = _sessions.RunAsync(_channel.CreateCallInvoker(), _session.Token);
-        _running = new RouterSession(calls, feed, _sessions, static () => ["disk full"], TimeProvider.System, new(1), _log).RunAsync(Ct);
+        await StartRouterAsync(hasSavedTable: true);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync();
+        await _daemon.CancelAsync();
         await _running;
+        await _ending.CancelAsync();
         await _session.CancelAsync();
         await _traffic.DisposeAsync();
         await _app.DisposeAsync();
-        Array.ForEach<IDisposable>([_channel, _http, _log, _session, _ending], static part => part.Dispose());
+        Array.ForEach<IDisposable>([_channel, _http, _log, _session, _daemon, _ending], static part => part.Dispose());
         Directory.Delete(_directory, recursive: true);
     }
 
@@ -123,8 +117,7 @@ public sealed class RouterSessionTests : IAsyncLifetime
     [Fact]
     public async Task Serves_nothing_and_has_no_keys_while_the_node_may_not_route()
     {
-        var worker = new Docker.Swarmkit.V1.Node { Id = "w1", Role = NodeRole.Worker, Description = new() { Hostname = "edge" } };
-        (await _leader.NextAsync(Ct)).Updates.Writer.Complete(RouterPermission.Check(worker, new()));
+        (await _leader.NextAsync(Ct)).Updates.Writer.Complete(Denial());
 
         await _log.UntilLoggedAsync(DeniedEvent);
         Assert.EndsWith("swarmctl node update edge --allow-router", Assert.Single(_log.Of(DeniedEvent)), StringComparison.Ordinal);
@@ -147,6 +140,37 @@ public sealed class RouterSessionTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("its successor cannot start", "time passes")]
+    [InlineData("its successor cannot start", "the daemon stops")]
+    [InlineData("the saved table is lost", "time passes")]
+    public async Task Stops_the_previous_daemons_process_if_it_cannot_be_told_of_a_denial(string fault, string then)
+    {
+        await _leader.NextAsync(Ct);
+        await _daemon.CancelAsync();
+        await _running;
+        await _traffic.StopDaemonAsync();
+        _traffic.StartError = fault == "its successor cannot start" ? "out of memory" : null;
+        await _traffic.StartUpgradedDaemonAsync();
+        await StartRouterAsync(hasSavedTable: fault != "the saved table is lost");
+        Call call = await _leader.NextAsync(Ct);
+        call.Send(new() { Sequence = 1, Complete = true });
+        Assert.Equal(HttpStatusCode.Found, await SendAsync("/"));
+
+        call.Updates.Writer.Complete(Denial());
+        await _log.UntilLoggedAsync(DeniedEvent);
+        if (then == "time passes")
+        {
+            _traffic.Clock.Skip(TimeSpan.FromSeconds(10));
+        }
+        else
+        {
+            await _traffic.StopDaemonAsync();
+        }
+
+        await _traffic.FirstProcess.WaitAsync(Ct);
+    }
+
+    [Theory]
     [InlineData(StatusCode.PermissionDenied, "Permission denied: no access rule for this method", "upgrade all managers")]
     [InlineData(StatusCode.Unimplemented, "Service is unimplemented.", "upgrade all managers")]
     [InlineData(StatusCode.Unimplemented, "unknown service skep.v1.Routers", "Docker Engines")]
@@ -160,9 +184,32 @@ public sealed class RouterSessionTests : IAsyncLifetime
         Assert.Equal((1, HttpStatusCode.Found), (_certificates.Count, await GetAsync("/")));
     }
 
+    private static RpcException? Denial() =>
+        RouterPermission.Check(new() { Id = "w1", Role = NodeRole.Worker, Description = new() { Hostname = "edge" } }, new());
+
+    private async Task StartRouterAsync(bool hasSavedTable)
+    {
+        var feed = new RouterFeed(_traffic.Process, _certificates);
+        feed.Load();
+        var routes = new EndpointEntry { Key = "routes", Routes = new() { ServiceId = "s", ServiceName = "shop", Routes = { Route } } };
+        TrafficItem[] items = hasSavedTable ? [new() { Kind = TrafficItem.Types.Kind.Route, Key = routes.Key, Entry = routes }] : [];
+        _traffic.Process.Change(table => table.Apply(new([.. items], new(), hasSavedTable, NeedsDns: false, NeedsRelay: false)));
+        await (_traffic.StartError is null ? _traffic.Process.UntilAppliedAsync(Ct) : Task.CompletedTask);
+        var calls = new RouterCalls(_traffic.Process, TimeProvider.System);
+        _daemon.Dispose();
+        _daemon = new();
+        _running = new RouterSession(calls, feed, _sessions, static () => ["disk full"], TimeProvider.System, new(1), _log)
+            .RunAsync(_daemon.Token);
+    }
+
     private async Task<HttpStatusCode> GetAsync(string path)
     {
         await _traffic.Process.UntilAppliedAsync(Ct);
+        return await SendAsync(path);
+    }
+
+    private async Task<HttpStatusCode> SendAsync(string path)
+    {
         using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{_traffic.Address}{path}");
         request.Headers.Host = "shop.test";
         using HttpResponseMessage response = await _http.SendAsync(request, Ct);

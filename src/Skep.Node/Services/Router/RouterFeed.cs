@@ -16,12 +16,11 @@ internal sealed class RouterFeed(TrafficProcess process, SavedCertificates certi
         process.StartRouter();
     }
 
-    /// <summary>Applies a whole update of the leader, which also shows that the node may route. Returns when the router has it.</summary>
-    public Task ApplyAsync(RouterUpdate update, CancellationToken ct)
-    {
-        Apply(update, servesRoutes: true);
-        return process.UntilAppliedAsync(ct);
-    }
+    /// <summary>Applies a whole update of the leader, which also shows that the node may route.</summary>
+    public void Apply(RouterUpdate update) => Apply(update, servesRoutes: true);
+
+    /// <summary>Waits until the router has all updates so far.</summary>
+    public Task UntilAppliedAsync(CancellationToken ct) => process.UntilAppliedAsync(ct);
 
     /// <summary>Removes all routes and keys, also from the disk. A removed node gets no table that would remove its routes.</summary>
     public void Revoke() => Apply(new() { Complete = true }, servesRoutes: false);

@@ -120,6 +120,9 @@ internal sealed class RouterSession(
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var outbox = Channel.CreateBounded<RouterMessage>(MaxQueuedMessages);
+
+        // The leader sends an update only after the previous one is confirmed.
+        var unconfirmed = Channel.CreateBounded<RouterUpdate>(1);
         List<Task> parts = [];
         try
         {
@@ -127,7 +130,8 @@ internal sealed class RouterSession(
                 new Routers.RoutersClient(calls).Watch(cancellationToken: ending.Token);
             parts.Add(ReportAsync(outbox.Writer, ending.Token));
             parts.Add(SendAsync(outbox.Reader, call.RequestStream, ending.Token));
-            parts.Add(ReceiveAsync(call.ResponseStream, outbox.Writer, served, ending.Token));
+            parts.Add(ReceiveAsync(call.ResponseStream, unconfirmed.Writer, ending.Token));
+            parts.Add(ConfirmAsync(unconfirmed.Reader, outbox.Writer, served, ending.Token));
             await await Task.WhenAny(parts);
         }
         finally
@@ -138,17 +142,26 @@ internal sealed class RouterSession(
         }
     }
 
-    private async Task ReceiveAsync(
-        IAsyncStreamReader<RouterUpdate> updates, ChannelWriter<RouterMessage> outbox, Action served, CancellationToken ct)
+    // It never waits for the traffic process, so that it sees a denial even while that cannot start.
+    private async Task ReceiveAsync(IAsyncStreamReader<RouterUpdate> updates, ChannelWriter<RouterUpdate> unconfirmed, CancellationToken ct)
     {
         var assembly = new UpdateAssembly();
         while (await updates.MoveNext(ct))
         {
-            if (assembly.Add(updates.Current) is not { } update)
+            if (assembly.Add(updates.Current) is { } update)
             {
-                continue;
+                feed.Apply(update);
+                await unconfirmed.WriteAsync(update, ct);
             }
-            await feed.ApplyAsync(update, ct);
+        }
+    }
+
+    private async Task ConfirmAsync(
+        ChannelReader<RouterUpdate> unconfirmed, ChannelWriter<RouterMessage> outbox, Action served, CancellationToken ct)
+    {
+        await foreach (RouterUpdate update in unconfirmed.ReadAllAsync(ct))
+        {
+            await feed.UntilAppliedAsync(ct);
             if (_needsNotice)
             {
                 RouterLog.Connected(logger, feed.CertificateCount);

@@ -19,9 +19,9 @@ public sealed class A_second_network_after_an_upgrade
 
         // The worker first: a manager of the release shows the report too.
         const string Report = "network back: the container's MAC address is .* instead of 02:42:.*, so other nodes cannot reach it";
-        await UpgradeAsync(c[2]);
+        await c[2].UpgradeAsync();
         await c.UntilPrintsAsync(Report, "service", "why", "web");
-        await UpgradeAsync(c[1]);
+        await c[1].UpgradeAsync();
         await c.UntilPrintsAsync($"(?s)web.*{Report}", "cluster", "status");
         await c.UntilPrintsAsync($"FAILED +tunnel .*{Report}", "network", "why", "web", $"db:{EchoServer.Port}");
         string why = await c.Skep.OkAsync("service", "why", "web");
@@ -43,12 +43,5 @@ public sealed class A_second_network_after_an_upgrade
             .GetProperty("NetworkSettings").GetProperty("Networks").EnumerateObject().First().Name;
         Assert.Equal(200, await engine.SendAsync(HttpMethod.Post, $"/networks/{bridge}/disconnect", new { container }));
         await c.UntilPrintsAsync("the container is not connected to it", "service", "why", "web");
-    }
-
-    private static async Task UpgradeAsync(LanNode node)
-    {
-        await node.Daemon.DisposeAsync();
-        node.Daemon.Program = Programs.Swarmd;
-        node.Daemon.Start();
     }
 }

@@ -20,6 +20,14 @@ internal sealed record LanNode(LanMachine Machine, Daemon Daemon, string Id)
     /// <summary>The flag that places a service's tasks elsewhere.</summary>
     public string Not => $"--constraint=node.hostname!={Name}";
 
+    /// <summary>Restarts its daemon with this build.</summary>
+    public async Task UpgradeAsync()
+    {
+        await Daemon.DisposeAsync();
+        Daemon.Program = Programs.Swarmd;
+        Daemon.Start();
+    }
+
     /// <summary>The sum of a metric's series that have a label, such as <c>kind="port"</c>; 0 if there is none.</summary>
     public async Task<double> MetricAsync(string name, string label = "")
     {

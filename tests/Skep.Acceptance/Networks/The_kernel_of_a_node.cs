@@ -30,7 +30,10 @@ public sealed class The_kernel_of_a_node
 
         await StartAsync();
         await c.Skep.OkAsync("node", "remove", "--force", "node-3");
+        await c[2].Daemon.DisposeAsync();
+        Assert.Single(c[2].Daemon.TrafficProcesses);
         await Task.WhenAll(UninstallAsync(c[2]), UninstallAsync(c[3]));
+        Assert.Empty(c[2].Daemon.TrafficProcesses.Concat(c[3].Daemon.TrafficProcesses));
         await c.Skep.OkAsync("node", "remove", "--force", "node-2");
         Assert.Equal(before[1..], await Task.WhenAll(machines[1..].Select(static m => m.KernelStateAsync())));
 

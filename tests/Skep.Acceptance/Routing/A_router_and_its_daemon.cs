@@ -68,6 +68,24 @@ public sealed class A_router_and_its_daemon(RouterCluster fixture) : IClassFixtu
         Assert.InRange(await SmallCluster.MetricAsync(Router, "skep_router_request_duration_seconds_count"), 1, double.MaxValue);
     }
 
+    [Fact]
+    public async Task Ends_the_previous_process_although_a_download_never_ends()
+    {
+        int previous = TrafficProcess;
+        Task<string> endless = RouterCluster.GetAsync(_c, Router, "/cgi-bin/endless", timeoutSeconds: 120);
+        await Wait.Until("the download has begun", () => Posix.WithCommandLine("/bin/sh\0endless\0").Count > 0);
+
+        await StopDaemonAsync();
+        Router.Set("--router-health-path", "/drained");
+        Router.Start();
+        await Wait.Until("the next process serves", () => Router.Log.Contains($"pid {previous}, is ending"));
+        Assert.Equal(("v1", false), (await GetAsync(), endless.IsCompleted));
+
+        // Anything but curl's own timeout.
+        Assert.Matches(@"^curl: \((?!28\))", await endless);
+        await Wait.Until("the previous process ends", () => !Posix.Runs(previous));
+    }
+
     [Theory]
     [InlineData(Posix.Kill)]
     [InlineData(Posix.Stop)]

@@ -13,18 +13,21 @@ public sealed class RouterCluster : ClusterFixture
         """
         cd && mkdir cgi-bin && echo "$VERSION" >index.html && echo $$ >pid
         printf '#!/bin/sh\nsleep 2\necho Content-Length: 4\necho\nprintf slow\n' >cgi-bin/slow && chmod +x cgi-bin/slow
+        printf '#!/bin/sh\necho\nwhile echo more; do sleep 1; done\n' >cgi-bin/endless && chmod +x cgi-bin/endless
         exec /bin/busybox httpd -f -p "127.0.0.1:$PORT"
         """;
 
     /// <summary>The body of a response; its status and body if that is not 200; or curl's error.</summary>
-    internal static async Task<string> GetAsync(SkepCluster cluster, Daemon router, string path = "/", string scheme = "https")
+    internal static async Task<string> GetAsync(
+        SkepCluster cluster, Daemon router, string path = "/", string scheme = "https", int timeoutSeconds = 30)
     {
         Said said = await Shell.RunAsync(
             "curl",
             [
-                "-sS", "--noproxy", "*", "-m", "30", "-w", "%{http_code}", "--cacert", CaFile(cluster),
+                "-sS", "--noproxy", "*", "-m", $"{timeoutSeconds}", "-w", "%{http_code}", "--cacert", CaFile(cluster),
                 "--connect-to", $"::{router.Flag($"--router-{scheme}")}", $"{scheme}://{Host}{path}",
-            ]);
+            ],
+            timeout: TimeSpan.FromSeconds(timeoutSeconds + 30));
         return said.Exit != 0 ? said.Errors.Trim()
             : said.Output.EndsWith("200", StringComparison.Ordinal) ? said.Output[..^3].Trim()
             : $"{said.Output[^3..]} {said.Output[..^3]}";

@@ -12,16 +12,17 @@ internal sealed record Options(int Rounds, int Seconds);
 /// <summary>Three machines in namespaces run Skep and Docker's swarm mode in turns, on the same engines.</summary>
 internal static class NetworkCommand
 {
-    private static readonly string[] NeedCluster = ["tcp", "dns", "start", "update"];
+    private static readonly string[] NeedCluster = ["tcp", "dns", "start", "update", "encrypted"];
 
     private static readonly (string Mode, string Tool)[] Tools =
-        [("tcp", "iperf3"), ("tcp", "sockperf"), ("dns", "dnsperf")];
+        [("tcp", "iperf3"), ("tcp", "sockperf"), ("dns", "dnsperf"), ("encrypted", "iperf3")];
 
     private static readonly Modes Tables = new(
         ("tcp", "throughput and round trip between containers on two nodes"),
-        ("dns", "queries per second from a container"),
+        ("dns", "queries per second from a container, and the memory of the process that responds"),
         ("start", "time from a task's RUNNING to the first successful request by name from another node"),
         ("update", "failed requests during a rolling update and a drain"),
+        ("encrypted", "throughput of an encrypted overlay, compared with bare WireGuard"),
         ("apply", "time to apply one changed task to the kernel, among up to 5,000 services; needs only root and nft"));
 
     private static readonly Option<int> Rounds = Inputs.Flag("--rounds", "Rounds of each measurement", 3);
@@ -62,7 +63,8 @@ internal static class NetworkCommand
                 ("tcp", () => TcpBench.RunAsync(rig, options)),
                 ("dns", () => DnsBench.RunAsync(rig, options)),
                 ("start", () => StartBench.RunAsync(rig, options)),
-                ("update", () => UpdateBench.RunAsync(rig, options)));
+                ("update", () => UpdateBench.RunAsync(rig, options)),
+                ("encrypted", () => EncryptionBench.RunAsync(rig, options)));
         }
         return Tables.Includes(parsed, "apply")
             ? await OwnNamespaces.RunInEmptyNetworkAsync(["network", "apply", "--rounds", $"{options.Rounds}"])

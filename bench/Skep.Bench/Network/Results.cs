@@ -5,7 +5,7 @@ namespace Skep.Bench.Network;
 /// <summary>Measures alternatives in turns, and prints each round and the medians.</summary>
 internal static class Results
 {
-    /// <param name="columns">The last one is Docker's, with which the others are compared.</param>
+    /// <param name="columns">The last one is the peer, with which the others are compared.</param>
     public static async Task InTurnsAsync(string title, int rounds, IEnumerable<(string Name, Func<Task<double>> Measure)> columns)
     {
         (string Name, Func<Task<double>> Measure, List<double> Values)[] all =

@@ -10,6 +10,8 @@ internal sealed class Rig(Lan lan) : IAsyncDisposable
 
     private SkepCluster? _skep;
 
+    public SkepCluster Skep => _skep ?? throw new InvalidOperationException("the rig has not started");
+
     public IReadOnlyList<LanMachine> Machines { get; private set; } = [];
 
     /// <summary>Skep's, then Docker's.</summary>

@@ -10,6 +10,8 @@ namespace Skep.Bench.Network;
 /// <summary>A node of Skep on each machine. The daemons end with their machines.</summary>
 internal sealed class SkepCluster : Orchestrator, IDisposable
 {
+    private const string Started = "Started the traffic process, pid";
+
     private readonly string _directory;
     private readonly GrpcChannel _channel;
     private readonly Control.ControlClient _control;
@@ -43,6 +45,15 @@ internal sealed class SkepCluster : Orchestrator, IDisposable
     public override async Task<DateTime?> RunningSinceAsync(string service) => (await _control.ListTasksAsync(new())).Tasks
         .FirstOrDefault(t => t.ServiceAnnotations.Name == NameOf(service) && t.Status.State == TaskState.Running)
         ?.Status.Timestamp.ToDateTime();
+
+    public Task EncryptAsync() => RunAsync("cluster", "update", "default", "--encrypt-traffic");
+
+    /// <summary>The anonymous memory of a machine's traffic process, which it shares with no other process.</summary>
+    public double TrafficProcessMb(LanMachine machine)
+    {
+        string started = File.ReadLines($"{StateOf(machine)}.log").Last(static line => line.Contains(Started, StringComparison.Ordinal));
+        return Results.NumberAfter("RssAnon:", File.ReadAllText($"/proc/{Results.NumberAfter(Started, started)}/status")) / 1024;
+    }
 
     public void Dispose() => _channel.Dispose();
 

@@ -20,8 +20,10 @@ using Skep.Node.Metrics;
 using Skep.Node.Packages;
 using Skep.Node.Proxy;
 using Skep.Node.Recovery;
+using Skep.Node.Relay;
 using Skep.Node.Services;
 using Skep.Node.StateFiles;
+using Skep.Specs.Labels;
 using Skep.Store.Durability;
 using Skep.Store.Members;
 
@@ -156,6 +158,12 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         _closing.Dispose();
     }
 
+    // The relay then tries the next manager. A connection that is accepted now would be closed in a moment.
+    private Task ServeRelayAsync(BuiltInService service, Stream relay, IPEndPoint client, CancellationToken ct) =>
+        _stopping.IsCancellationRequested
+            ? RelayProtocol.RefuseAsync(relay, "it is stopping", ct)
+            : _services.ServeRelayAsync(service, relay, client, ct);
+
     private Task<ManagerServer> ListenAsync()
     {
         var admission = new CallAdmission(_node.Identity, Membership, _streams, _parts.Nodes.Dispatcher.Hear);
@@ -166,7 +174,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             new ServerTls(_node.Identity),
             new ConsensusConnection(_log.Host.ServeAsync, Membership, _streams),
             new RelayConnection(
-                _services.ServeRelayAsync,
+                ServeRelayAsync,
                 _node.TaskSockets is { } sockets ? sockets.ServeRelayAsync : null,
                 new ServerTls(_node.Identity),
                 Store.Store,

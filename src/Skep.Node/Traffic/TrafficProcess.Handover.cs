@@ -60,8 +60,16 @@ internal sealed partial class TrafficProcess
 
     private async Task AdoptAsync(CancellationToken ct)
     {
-        // That ends a process whose daemon has died in the middle of a handover.
-        File.Delete(PathOf(TrafficSocket.NextFileName));
+        try
+        {
+            // That ends a process whose daemon has died in the middle of a handover.
+            File.Delete(PathOf(TrafficSocket.NextFileName));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // A running process can still be adopted. If a new one is needed, its start fails in the same way, and the status says so.
+            TrafficLog.Failed(logger, e.Message);
+        }
         _process = await RunningProcess.TryConnectAsync(options, TrafficSocket.FileName, ct);
         if (_process is not { } process)
         {

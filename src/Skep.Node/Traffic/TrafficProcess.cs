@@ -236,7 +236,7 @@ internal sealed partial class TrafficProcess(TrafficProcessOptions options, ILog
 
     private async Task RecoverAsync(string reason, CancellationToken ct)
     {
-        string? failure = ++_failuresInARow > 1 ? $"keeps failing: {reason}" : null;
+        string? failure = ++_failuresInARow > 1 ? $"keeps failing: {reason.TrimEnd('.')}" : null;
         if (failure is null || failure != _failure)
         {
             TrafficLog.Failed(logger, reason);

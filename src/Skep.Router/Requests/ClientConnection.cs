@@ -8,7 +8,7 @@ namespace Skep.Router.Requests;
 internal sealed class ClientConnection
 {
     private readonly ConnectionContext _connection;
-    private int _requests;
+    private int _requests, _isClosing;
 
     public ClientConnection(ConnectionContext connection, bool isTls, Networks trustedProxies)
     {
@@ -44,6 +44,9 @@ internal sealed class ClientConnection
         Interlocked.Increment(ref _requests);
         WasUsed = true;
     }
+
+    /// <summary>Notes that the client is being told to leave. Returns true only for the first call.</summary>
+    public bool BeginClosing() => Interlocked.Exchange(ref _isClosing, 1) == 0;
 
     public void EndRequest() => Interlocked.Decrement(ref _requests);
 

@@ -24,6 +24,9 @@ internal sealed class RequestHandler(
     RouterMetrics metrics,
     AccessLog? accessLog) : IHttpApplication<Relay>
 {
+    /// <summary>Longer than a round trip to any client.</summary>
+    public static readonly TimeSpan GoAwayTime = TimeSpan.FromSeconds(1);
+
     public Relay CreateContext(IFeatureCollection contextFeatures)
     {
         var container = (IHostContextContainer<Relay>)contextFeatures;
@@ -35,10 +38,6 @@ internal sealed class RequestHandler(
         {
             var exchange = new Exchange(new DefaultHttpContext(contextFeatures), contextFeatures.GetRequiredFeature<ClientConnection>());
             container.HostContext = relay = new Relay(exchange, options.Time);
-        }
-        if (listeners.IsDraining)
-        {
-            contextFeatures.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         }
         relay.Exchange.Client.BeginRequest();
         relay.Exchange.StartedAt = options.Time.GetTimestamp();
@@ -53,7 +52,23 @@ internal sealed class RequestHandler(
         ((DefaultHttpContext)context.Exchange.Http).Uninitialize();
     }
 
-    public Task ProcessRequestAsync(Relay context)
+    public Task ProcessRequestAsync(Relay context) => listeners.IsDraining ? HandleWhileDrainingAsync(context) : HandleAsync(context);
+
+    // Kestrel sends HTTP/2's last GOAWAY as soon as no stream is open, which refuses the requests that are on their way. Not all clients
+    // repeat those. So one request stays open until the client has seen the first GOAWAY (RFC 9113, section 6.8).
+    private async Task HandleWhileDrainingAsync(Relay context)
+    {
+        HttpContext http = context.Exchange.Http;
+        http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        bool isFirst = context.Exchange.Client.BeginClosing();
+        if (isFirst && HttpProtocol.IsHttp2(http.Request.Protocol))
+        {
+            await Task.Delay(GoAwayTime, options.Time);
+        }
+        await HandleAsync(context);
+    }
+
+    private Task HandleAsync(Relay context)
     {
         Exchange exchange = context.Exchange;
         HttpRequest request = exchange.Http.Request;

@@ -1,6 +1,8 @@
 using System.Net;
 using Skep.Networking;
 using Skep.Node.Services.Router;
+using Skep.Node.Traffic;
+using Skep.V1;
 
 namespace Skep.Node.Tests.Traffic;
 
@@ -32,9 +34,25 @@ public sealed class A_traffic_process_that_cannot_start : IDisposable
         await Poll.UntilAsync("it is a problem", () => traffic.Process.Problem is not null);
 
         Assert.Contains("keeps failing: out of memory", await traffic.Process.ServeAsync(Nothing), StringComparison.Ordinal);
-        Assert.Equal([traffic.Process.Problem], (await new RouterCalls(traffic.Process, TimeProvider.System).TakeReportAsync(ct)).Problems);
+        RouterReport report = await new RouterCalls(traffic.Process, TimeProvider.System).TakeReportAsync(ct);
+        Assert.Equal((traffic.Process.Problem, true), (Assert.Single(report.Problems), report.IsDown));
         traffic.StartError = null;
         using HttpResponseMessage response = await waiting;
         Assert.Equal(HttpStatusCode.NotFound, response.StatusCode);
+    }
+
+    [Fact]
+    public async Task Does_not_end_the_daemon_if_its_socket_cannot_be_replaced()
+    {
+        _directory.CreateSubdirectory(TrafficSocket.NextFileName);
+        await using var traffic = new LocalTraffic(_directory.FullName, _log);
+        await traffic.StartAsync();
+        traffic.Process.StartRouter();
+
+        await traffic.Process.ServeAsync(Nothing);
+
+        await Poll.UntilAsync("it is a problem", () => traffic.Process.Problem?.Contains(TrafficSocket.NextFileName) == true);
+        Directory.Delete(Path.Combine(_directory.FullName, TrafficSocket.NextFileName));
+        await traffic.Process.UntilAppliedAsync(TestContext.Current.CancellationToken);
     }
 }

@@ -110,6 +110,15 @@ internal sealed class RouterFixture : IAsyncDisposable
         return tls;
     }
 
+    public async Task<SslStream> HandshakeForHttp2Async()
+    {
+        var tls = new SslStream(await RawClient.OpenAsync(Router.HttpsAddress!));
+        SslClientAuthenticationOptions options = TlsOptions(Site, null);
+        options.ApplicationProtocols = [SslApplicationProtocol.Http2];
+        await tls.AuthenticateAsClientAsync(options);
+        return tls;
+    }
+
     /// <summary>Connects to the router, whatever the host of a URL.</summary>
     public SocketsHttpHandler CreateHandler() => new()
     {

@@ -27,6 +27,7 @@ internal sealed class ReportBatch
         {
             HttpAddress = report.HttpAddress,
             HttpsAddress = report.HttpsAddress,
+            IsDown = report.IsDown,
             FailingTasks = { report.FailingTasks.Take(MaxFailingTasks) },
             FailingRoutes = { report.FailingRoutes },
             Problems = { report.Problems.Take(MaxProblems) },

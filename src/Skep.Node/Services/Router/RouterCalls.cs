@@ -18,6 +18,7 @@ internal sealed class RouterCalls(TrafficProcess process, TimeProvider time)
         if (process.Problem is { } problem)
         {
             _latest.Problems.Insert(0, problem);
+            _latest.IsDown = report is null;
         }
         return _latest;
     }

@@ -88,7 +88,7 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
     private bool IsVisible(Service service) => scope.Allows(service.Spec.Annotations);
 
     private bool IsWorking(Service service, RouteRow row) =>
-        facts.WhyNoRouter is null && facts.WhyNotServed(service, row.Route, IsVisible) is null
+        facts.WhyNoRouter is null && !facts.AreAllRoutersDown && facts.WhyNotServed(service, row.Route, IsVisible) is null
         && (row.Route.Port == 0 || row.ServingTasks > 0);
 
     private IEnumerable<RouteRow> RowsOf(IEnumerable<Service> services, Func<HttpRoute, bool> isWanted) => services

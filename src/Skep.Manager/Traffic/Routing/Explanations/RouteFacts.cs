@@ -25,6 +25,9 @@ internal sealed record RouterFacts(Node Node, bool IsAllowed, RouterReport? Repo
     /// <summary>Whether routes or settings ask for something that its release does not know, and does not refuse.</summary>
     public bool IgnoresSettings { get; init; }
 
+    /// <summary>Whether it is connected, and has a process that serves.</summary>
+    public bool IsServing => Report is { IsDown: false };
+
     /// <summary>What is wrong with it, and the fix; null if nothing is.</summary>
     public string? Problem => this switch
     {
@@ -73,20 +76,28 @@ internal sealed class RouteFacts(
         : Routers is [var first, ..] ? $"no router is allowed: run swarmctl node update {first.Name} --allow-router"
         : "the cluster has no router: start swarmd on a node with --router-http and --router-https";
 
-    /// <summary>Why none of the allowed routers is known to serve; null if one is connected, or none is allowed.</summary>
+    /// <summary>Why none of the allowed routers is known to serve; null if one serves, or none is allowed.</summary>
     public string? WhyRoutersAreOut
     {
         get
         {
-            if (WhyNoRouter is not null || Routers.Any(static router => router.Report is not null))
+            if (WhyNoRouter is not null || Routers.Any(static router => router.IsServing))
             {
                 return null;
+            }
+            if (AreAllRoutersDown)
+            {
+                return "are not served: the traffic process of each router is down";
             }
             return Routers.All(static router => LostTasks.IsDown(router.Node))
                 ? "are not served: the nodes of all routers are down"
                 : "may not be served: no router is connected to the leader";
         }
     }
+
+    /// <summary>Whether each allowed router has reported that it serves nothing.</summary>
+    public bool AreAllRoutersDown =>
+        WhyNoRouter is null && Routers.Where(static router => router.IsAllowed).All(static router => router.Report is { IsDown: true });
 
     public bool HasFailingTasks => Failing.Count > 0;
 

@@ -37,12 +37,15 @@ internal static class RouteProblems
             string detail = $"routes are not served: {facts.WhyNoRouter}";
             yield return new(ProblemKinds.Router, "", ProblemSeverity.Critical, Delay, () => text with { Detail = detail });
         }
-        bool isOutage = hasRoutes && facts.Routers.All(static router => router.Report is null);
+        bool isOutage = hasRoutes && !facts.Routers.Any(static router => router.IsServing);
+        string outage = facts.WhyNoRouter is not null || facts.AreAllRoutersDown
+            ? "No router serves the routes"
+            : "No router is connected, so routes may not be served";
         foreach (RouterFacts router in facts.Routers.Where(static router => router.Problem is not null))
         {
             // The incident of a lost node covers its router, as long as another one serves.
             TimeSpan? delay = LostTasks.IsDown(router.Node) && !isOutage ? null : Delay;
-            string summary = isOutage ? "No router is connected, so routes may not be served" : "The router has a problem";
+            string summary = isOutage ? outage : "The router has a problem";
             string fix =
                 router.Report is null ? router.Problem! : $"See its details in swarmctl cluster status, and the log of {router.Name}";
             var text = new ProblemText(router.Name, summary, fix, "routes") { Detail = $"router {router.Name}: {router.Problem}" };

@@ -140,6 +140,7 @@ internal static class CommandTree
                 throw new UserException($"{parsed.Errors[0].Message}\nRun '{HelpText.PathOf(command, Program)} --help' for usage.");
             }
             if (first is "dataplane" or "gui" || command.Name is NodeAddCommand.Name or DeployCommand.Name
+                || (first, command.Name) is ("stack", "rollback")
                 || (first == "service" && parsed.GetResult(FollowFlags.Detach) is { } detach
                     && !detach.GetValueOrDefault<bool>() && around.IsTerminal()))
             {

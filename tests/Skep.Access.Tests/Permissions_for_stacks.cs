@@ -214,6 +214,62 @@ public sealed class Permissions_for_stacks : IAsyncLifetime
         Assert.Equal(("shop", "1 service, 0 networks, 1 secret, 0 configs; prunes"), (entry.Target, entry.Detail));
     }
 
+    [Theory]
+    [InlineData("operator+secrets for team=a", true)]
+    [InlineData("operator+secrets", true)]
+    [InlineData("operator for team=a", false)]
+    [InlineData("operator", false)]
+    [InlineData("viewer+secrets", false)]
+    [InlineData("operator+secrets for team=b", false)]
+    [InlineData("operator+secrets for team=c", false)]
+    public void Reading_the_files_and_rolling_back_need_the_role_and_the_secrets_permission_for_that_deployment(string grant, bool may)
+    {
+        Keep(new(Stack(SpecOf("a", "a"))) { Secrets = { SecretOf("a", "earlier") } });
+        (string Method, IMessage Request)[] calls =
+        [
+            ("Stacks/GetSource", new GetStackSourceRequest { Name = "shop" }),
+            ("Stacks/Plan", new DeployStackRequest { Stack = Stack(), RollbackTo = 1 }),
+            ("Stacks/Deploy", new DeployStackRequest { Stack = Stack(), RollbackTo = 1 }),
+        ];
+
+        Assert.All(calls, call => Assert.Equal(
+            may ? null : StatusCode.PermissionDenied,
+            (Record.Exception(() => Check(grant, call.Method, call.Request)) as RpcException)?.StatusCode));
+    }
+
+    [Fact]
+    public void A_rollback_needs_what_its_deployment_needed_whatever_the_request_declares()
+    {
+        ServiceSpec privileged = SpecOf("a", "a-id");
+        privileged.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Bind, Source = "/", Target = "/host" });
+        Keep(Stack(privileged));
+        var request = new DeployStackRequest { Stack = Stack(SpecOf("a", "a-id")), RollbackTo = 1 };
+
+        RpcException error = Assert.Throws<RpcException>(() => Check("operator+secrets for team=a", "Stacks/Deploy", request));
+
+        Assert.StartsWith("a service with a host mount needs", error.Status.Detail, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("another team's inactive service")]
+    [InlineData("an administrator's service that was never deployed")]
+    [InlineData("a service that was handed over")]
+    [InlineData("a secret that was handed over")]
+    public void A_team_cannot_read_files_that_also_have(string what)
+    {
+        StackSpec stack = Stack(SpecOf("a", "a"));
+        Keep(what switch
+        {
+            "another team's inactive service" => new(stack) { InactiveServices = { "b" } },
+            "an administrator's service that was never deployed" => new(stack) { InactiveServices = { "unknown" } },
+            "a service that was handed over" => Stack(SpecOf("a", "a"), new ServiceSpec { Annotations = Named("b", team: "a") }),
+            _ => new(stack) { Secrets = { new SecretSpec { Annotations = Named("b", team: "a") } } },
+        });
+
+        Assert.Throws<RpcException>(() => Check(AllOfA, "Stacks/GetSource", new GetStackSourceRequest { Name = "shop" }));
+        Check($"operator+secrets for {StackLabels.Namespace}=shop", "Stacks/GetSource", new GetStackSourceRequest { Name = "shop" });
+    }
+
     private static Annotations Named(string name, string? team = null) =>
         new() { Name = name, Labels = { ["team"] = team ?? name, [StackLabels.Namespace] = "shop" } };
 
@@ -228,6 +284,13 @@ public sealed class Permissions_for_stacks : IAsyncLifetime
 
     private static StackSpec Stack(params ServiceSpec[] services) =>
         new() { Name = "shop", Services = { services.Select(static spec => new StackService { Spec = spec }) } };
+
+    private void Keep(StackSpec stack) => _store.UpdateAsync(tx =>
+    {
+        var deployment = new StoredDeployment { Stack = "shop", Number = 1, State = Deployment.Types.State.Succeeded };
+        SharedKinds.Deployments.Put(tx, SharedKinds.KeyOfStack("shop"), deployment);
+        KeptDeployments.Set(tx, deployment, KeptDeployments.TryCompress(new() { Stack = stack }));
+    }).GetAwaiter().GetResult();
 
     // A plan needs the same permissions as the deployment.
     private string? RefusalOf(string grant, StackSpec stack, bool prune = false) => Assert.Single(

@@ -53,6 +53,7 @@ internal static class AuditText
             RemoveNetworkRequest r => Stored<Network>(r.NetworkId),
             DeployStackRequest r => ("", UserText.Short(r.Stack?.Name ?? "")),
             RemoveStackRequest r => ("", UserText.Short(r.Name)),
+            GetStackSourceRequest r => ("", UserText.Short(r.Name)),
             PushImageRequest r => ("", UserText.Short(r.Name)),
             RemoveImageRequest r => ("", UserText.Short(r.Name)),
             UpdateNodeRequest r => Stored<Node>(r.NodeId),
@@ -115,6 +116,8 @@ internal static class AuditText
     {
         UpdateServiceRequest { Rollback: UpdateServiceRequest.Types.Rollback.Previous } => "rollback",
         UpdateServiceRequest r => Changes(view.Get<Service>(r.ServiceId)?.Spec, r.Spec),
+        GetStackSourceRequest r => r.Number == 0 ? "the latest deployment" : $"deployment {r.Number}",
+        DeployStackRequest { RollbackTo: > 0 } r => $"rollback to deployment {r.RollbackTo}{(r.Prune ? "; prunes" : "")}",
         DeployStackRequest { Stack: { } stack } r => $"{UserText.Count(stack.Services.Count, "service")}, "
             + $"{UserText.Count(stack.Networks.Count, "network")}, {UserText.Count(stack.Secrets.Count, "secret")}, "
             + $"{UserText.Count(stack.Configs.Count, "config")}{(r.Prune ? "; prunes" : "")}",

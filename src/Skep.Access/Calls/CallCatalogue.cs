@@ -109,6 +109,8 @@ public static class CallCatalogue
             ("Plan", AtLeader(Checked<DeployStackRequest>(Reach, StackChecks.Plan))),
             ("Deploy", Write(Checked<DeployStackRequest>(Reach, StackChecks.Deploy))),
             ("Get History", Read(Narrowed<GetStackRequest>(static r => r.AnyLabel))),
+            ("GetSource", Write(Checked<GetStackSourceRequest>(
+                "the operator role and the secrets permission for all its services and secrets", StackChecks.GetSource))),
             ("FindDirectories", AtLeader(Everywhere(Administer))),
             ("List", Read(Narrowed<ListStacksRequest>(static r => r.AnyLabel))),
             ("Remove", Write(Checked<RemoveStackRequest>("the permissions to remove each of its objects", StackChecks.Remove)))),

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Stacks;
+using Skep.Store;
 using Skep.V1;
 
 namespace Skep.Access.Rules;
@@ -41,6 +42,55 @@ internal static class StackChecks
         request.Fingerprint = StackObjects.FingerprintOf(members);
     }
 
+    // The files hold the data of secrets and the variables of all services, also of those whose profile is not active.
+    public static void GetSource(Caller caller, GetStackSourceRequest request)
+    {
+        caller.RequireSomewhere(Permission.Operate);
+        StackNameChecks.Check(caller, Permission.Operate, request.Name);
+        if (request.Number == 0)
+        {
+            request.Number = SharedKinds.Deployments.Find(caller.View, SharedKinds.KeyOfStack(request.Name))?.Number
+                ?? throw Refusal.Of(StatusCode.NotFound, $"stack {UserText.Short(request.Name)} has no recorded deployments");
+        }
+        KeptDeployment kept = RequireKept(caller, request.Name, request.Number);
+        foreach (Annotations? annotations in OwnersOf(caller, kept))
+        {
+            caller.Require(Permission.Operate, annotations, "reading the stack's files");
+            caller.Require(Permission.Secrets, annotations, "reading the stack's files");
+        }
+        request.DeploymentId = kept.DeploymentId;
+    }
+
+    // The objects as the files declare them, and as they are now: they may have been handed to another team.
+    private static IEnumerable<Annotations?> OwnersOf(Caller caller, KeptDeployment kept)
+    {
+        var resolved = new ResolvedStack(new() { Stack = kept.Stack }, new(kept.Stack.Name, caller.StackableObjects));
+        IEnumerable<Annotations?> services = resolved.Services
+            .SelectMany(static s => (Annotations?[])[s.Spec.Annotations, (s.Stored ?? s.Foreign)?.Spec.Annotations ?? s.Spec.Annotations]);
+        IEnumerable<Annotations?> files = resolved.Objects.Where(static o => o.Declared is not Network)
+            .SelectMany(static o => o.Versions.Append(o.Declared).Append(o.Foreign ?? o.Declared)).Select(StackObjects.AnnotationsOf);
+
+        // The labels of a service that was never deployed are unknown. It is open to its author's team, and to roles for the whole stack.
+        string[] own = caller.RequireSomewhere(Permission.Operate);
+        bool isOwnSource = kept.AnyLabel.Count > 0 && kept.AnyLabel.All(own.Contains);
+        var wholeStack = new Annotations { Labels = { [StackLabels.Namespace] = kept.Stack.Name } };
+        IEnumerable<Annotations?> inactive = kept.Stack.InactiveServices
+            .Select(name => caller.View.ByName<Service>(name)?.Spec.Annotations ?? (isOwnSource ? null : wholeStack)).OfType<Annotations>();
+        return services.Concat(files).Concat(inactive);
+    }
+
+    // The errors name no service: in a shared stack, the deployment may be another team's.
+    private static KeptDeployment RequireKept(Caller caller, string stack, ulong number)
+    {
+        KeptDeployment kept =
+            KeptDeployments.Find(caller.View, stack, number) ?? throw Refusal.Of(StatusCode.NotFound, StackRollback.NotKept(stack, number));
+        foreach (StackService service in kept.Stack.Services)
+        {
+            caller.Require(Permission.Operate, service.Spec.Annotations, $"each service of deployment {number}");
+        }
+        return kept;
+    }
+
     private static void Narrow(Caller caller, RepeatedField<string> anyLabel)
     {
         string[] labels = caller.RequireSomewhere(Permission.Operate);
@@ -58,6 +108,10 @@ internal static class StackChecks
         }
         StackLimits.Check(request.Stack);
         StackNameChecks.Check(caller, Permission.Operate, request.Stack.Name);
+        if (request.RollbackTo > 0)
+        {
+            request.Stack = StackRollback.SpecOf(RequireKept(caller, request.Stack.Name, request.RollbackTo).Stack);
+        }
         if (request.Stack.Directories.Count > 0)
         {
             caller.RequireEverywhere(Permission.Administer, "binding or copying a project's directory");

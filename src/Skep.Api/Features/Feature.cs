@@ -92,6 +92,9 @@ public sealed record Feature(Version Since)
     /// </summary>
     public static Feature RouterSettings { get; } = new(Release04);
 
+    /// <summary>Keeping each deployment's spec and files, for rollbacks and exports. It needs a finalized upgrade.</summary>
+    public static Feature KeptDeployments { get; } = new(Release04);
+
     /// <param name="version">A version of Skep, such as 0.3.1 or 0.4.0-rc.1; null for a Docker Engine.</param>
     public bool IsIn(string? version)
     {

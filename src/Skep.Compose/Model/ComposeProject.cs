@@ -16,4 +16,11 @@ public sealed record ComposeProject(
     MapNode Root,
     IReadOnlyList<string> InactiveServices,
     IReadOnlySet<string> AwaitedByInactive,
-    IReadOnlyDictionary<string, string> Variables);
+    IReadOnlyDictionary<string, string> Variables)
+{
+    /// <summary>What reading has used. The translation adds to it.</summary>
+    public UsedInputs Used { get; init; } = new();
+
+    /// <summary>For a source that is edited: the paths that are volumes already, and whether their data is on one node.</summary>
+    internal Dictionary<string, bool> KnownVolumes { get; init; } = [];
+}

@@ -24,6 +24,10 @@ public static class ComposeReader
     private static ComposeProject? Read(ComposeInput input, Sources sources)
     {
         (string[] files, Dictionary<string, string> variables) = Discovery.Find(input, sources);
+
+        // Of the .env files so far, only the variables that are used count.
+        sources.Used.Files.Clear();
+        sources.Used.ComposeFiles.AddRange(files);
         string directory = Paths.Parent(files[0]);
         Scope scope = sources.ScopeOf(directory, PathBase.Project, variables);
         (string Path, MapNode Document)[] documents =
@@ -46,8 +50,9 @@ public static class ComposeReader
         HashSet<string> profiles = input.Profiles.Count > 0
             ? [.. input.Profiles]
             : [.. variables.GetValueOrDefault("COMPOSE_PROFILES", "").Split(',', StringSplitOptions.TrimEntries)];
+        sources.Used.Profiles.AddRange(profiles.Where(static profile => profile.Length > 0).Order(StringComparer.Ordinal));
         MapNode active = all.Select((_, service) =>
-            IsActive(service, profiles) ? ServiceDefaults.WithFiles((MapNode)service, variables, sources) : null);
+            IsActive(service, profiles) ? ServiceDefaults.WithFiles((MapNode)service, scope.File.Variables, sources) : null);
         foreach ((string service, ComposeNode definition) in active.Entries)
         {
             ServiceChecks.Check((MapNode)definition, scope["services"][service]);
@@ -63,7 +68,7 @@ public static class ComposeReader
                 .Where(static dependency => dependency.Value.Text("condition") == "service_completed_successfully")
                 .Select(static dependency => dependency.Key),
         ];
-        return sources.Problems.HasErrors ? null : new(name, directory, root, inactive, awaited, variables);
+        return sources.Problems.HasErrors ? null : new(name, directory, root, inactive, awaited, variables) { Used = sources.Used };
     }
 
     private static bool IsActive(ComposeNode service, HashSet<string> profiles) =>

@@ -39,7 +39,7 @@ internal static class Discovery
 
     public static string Name(ComposeInput input, IReadOnlyList<MapNode> documents, Scope scope)
     {
-        (string directory, _, IReadOnlyDictionary<string, string> variables, Budget budget, _) = scope.File;
+        (string directory, _, IReadOnlyDictionary<string, string> variables, Budget budget, _, _) = scope.File;
         var file = new Location(documents[0].At.File, 0);
         if ((input.Name ?? variables.GetValueOrDefault(NameVariable)) is { Length: > 0 } given)
         {

@@ -9,12 +9,14 @@ namespace Skep.Compose.Reading;
 /// <remarks>Methods throw a <see cref="FatalException"/> at the line that refers to the file.</remarks>
 internal sealed class Sources(ComposeInput input, Problems problems)
 {
-    private readonly Dictionary<string, string> _texts = [];
+    private readonly Dictionary<string, (byte[] Bytes, string Text)> _contents = [];
     private readonly string _prefix = Paths.Clean(input.WorkingDirectory).TrimEnd('/') + "/";
 
     public Budget Budget { get; } = new();
 
     public Problems Problems => problems;
+
+    public UsedInputs Used { get; } = new();
 
     /// <summary>The name in messages: relative to the working directory if the file is below it.</summary>
     public string NameOf(string path) =>
@@ -22,18 +24,20 @@ internal sealed class Sources(ComposeInput input, Problems problems)
 
     /// <param name="reachedFrom">The base of the path that led to the directory.</param>
     public Scope ScopeOf(string directory, PathBase reachedFrom, IReadOnlyDictionary<string, string> variables) =>
-        new(new(directory, reachedFrom == PathBase.Project ? PathBase.Project : PathBase.Fixed, variables, Budget, problems));
+        new(new(directory, reachedFrom == PathBase.Project ? PathBase.Project : PathBase.Fixed, Noting(variables), Budget, problems, Used));
 
     public FileKind KindOf(string path, Location? from = null) => Access(path, from, () => input.Files.Stat(path)).Kind;
 
     public string Text(string path, Location? from)
     {
-        if (!_texts.TryGetValue(path, out string? text))
+        if (!_contents.TryGetValue(path, out (byte[] Bytes, string Text) content))
         {
-            _texts[path] = text = TextDecoder.Decode(Access(path, from, () => Bytes(path)), NameOf(path));
+            byte[] bytes = Access(path, from, () => Bytes(path));
+            _contents[path] = content = (bytes, TextDecoder.Decode(bytes, NameOf(path)));
         }
-        Budget.Spend(from ?? new(NameOf(path), 0), 1, text.Length);
-        return text;
+        Budget.Spend(from ?? new(NameOf(path), 0), 1, content.Text.Length);
+        Used.Files[path] = content.Bytes;
+        return content.Text;
     }
 
     /// <summary>The documents of a compose file, before variables are replaced.</summary>
@@ -68,6 +72,9 @@ internal sealed class Sources(ComposeInput input, Problems problems)
     /// <summary>A directory's <c>.env</c>, if it is a file; Python's virtual environments are directories of that name.</summary>
     public string[] DefaultEnvFile(string directory) =>
         Paths.Join(directory, ".env") is var path && KindOf(path) == FileKind.File ? [path] : [];
+
+    private NotedVariables Noting(IReadOnlyDictionary<string, string> variables) =>
+        variables as NotedVariables ?? new(variables, Used.VariableNames);
 
     private byte[] Bytes(string path) => input.Files.Stat(path) switch
     {

@@ -7,7 +7,7 @@ namespace Skep.Compose.Schema;
 /// <param name="Directory">The directory that relative paths start from.</param>
 /// <param name="Base">The base of those paths.</param>
 internal sealed record FileContext(
-    string Directory, PathBase Base, IReadOnlyDictionary<string, string> Variables, Budget Budget, Problems Problems);
+    string Directory, PathBase Base, IReadOnlyDictionary<string, string> Variables, Budget Budget, Problems Problems, UsedInputs Used);
 
 /// <summary>A position in a file's tree, which messages show as <c>services.web.ports</c>.</summary>
 internal sealed class Scope(FileContext file, Scope? parent = null, string name = "")
@@ -41,6 +41,10 @@ internal sealed class Scope(FileContext file, Scope? parent = null, string name 
             _ => Paths.Join(file.Directory, path.Text),
         };
         file.Budget.Spend(path.At, 0, resolved.Length);
+        if (BaseOf(path) == PathBase.None)
+        {
+            file.Used.FixedPaths.Add(Paths.Clean(resolved));
+        }
         return resolved;
     }
 

@@ -114,6 +114,7 @@ internal sealed class DataObjects
         {
             return Encode(keys["content"].Text ?? "", maxBytes, keys["content"]);
         }
+        _stack.Project.Used.VariableNames.Add(variable);
         if (_stack.Project.Variables.TryGetValue(variable, out string? value))
         {
             return Encode(value, maxBytes, environment);

@@ -75,10 +75,9 @@ internal sealed class ProjectDirectories
         {
             keys.Error($"a copy of {directory.Name} would be on one node, and the service is global; use an absolute path, or add :ro");
         }
-        else if (isOnOneNode && !service.Spec.IsGlobal() && !NamedVolumes.HasOneTask(service.Spec))
+        else if (isOnOneNode)
         {
-            // Replicas on other nodes would start empty.
-            VolumeGroups.Add(service.Spec, [directory.Volume]);
+            RelativeBinds.KeepReplicasTogether(service, path, directory.Volume);
         }
         return true;
     }

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Compose.Files;
 using Skep.Specs;
+using Skep.Specs.Stacks;
 
 namespace Skep.Compose.Translation;
 
@@ -17,7 +18,7 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
     /// <summary>The maximum size of the files in a directory that is shipped.</summary>
     public const int MaxDirectoryBytes = 1024 * 1024;
 
-    private const uint PermissionBits = 0b111_111_111, ReadableByAll = 0b100, DirectoryMode = 0b111_101_101;
+    private const uint PermissionBits = SourceRules.PermissionBits, ReadableByAll = 0b100, DirectoryMode = 0b111_101_101;
     private const string UseVolume = "for data that the service writes, use a named volume, or an absolute path that exists on the nodes";
 
     // They only keep an empty directory in version control.
@@ -65,7 +66,7 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
                     return null;
                 case FileKind.Missing:
                 case FileKind.Directory when IsEmpty(stack.Files, path):
-                    return Volume(path, keys, mount);
+                    return Volume(service, path, keys, mount);
                 case FileKind.Directory when !mount.Readonly:
                     return Refuse(keys, path, "is a writable directory with files",
                         "an administrator can bind or copy it with Skep 0.4; to ship its files as configs, add :ro");
@@ -110,6 +111,16 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
         }
     }
 
+    /// <summary>For the volume of a path whose data is on one node. Replicas on other nodes would start empty.</summary>
+    public static void KeepReplicasTogether(ServiceDraft service, string path, string volume)
+    {
+        service.Stack.Project.Used.PinnedPaths.Add(path);
+        if (!service.Spec.IsGlobal() && !NamedVolumes.HasOneTask(service.Spec))
+        {
+            VolumeGroups.Add(service.Spec, [volume]);
+        }
+    }
+
     public static IEnumerable<string> Parents(string path)
     {
         for (string? parent = Path.GetDirectoryName(path); !string.IsNullOrEmpty(parent); parent = Path.GetDirectoryName(parent))
@@ -134,8 +145,14 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
             return mount;
         }
         keys["bind"]["selinux"].Whole();
-        _volumes.TryAdd(path, keys);
+        NoteVolume(path, keys);
         return mount;
+    }
+
+    private void NoteVolume(string path, Setting keys)
+    {
+        _volumes.TryAdd(path, keys);
+        stack.Project.Used.VolumePaths.Add(path);
     }
 
     private Mount? Refuse(Setting keys, string path, string problem, string advice)
@@ -145,13 +162,21 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
         return null;
     }
 
-    private Mount Volume(string path, Setting keys, Mount mount)
+    private Mount Volume(ServiceDraft service, string path, Setting keys, Mount mount)
     {
-        _volumes.TryAdd(path, keys);
+        bool isKnown = stack.Project.KnownVolumes.TryGetValue(path, out bool isOnOneNode);
+        NoteVolume(path, keys);
         mount.Type = Mount.Types.Type.Volume;
         mount.Source = stack.NameOfBind(path, keys);
         mount.VolumeOptions = new() { Labels = { stack.Labels() } };
-        keys.Warning($"{stack.Show(path)} has no files, so it becomes the named volume {mount.Source} on the task's node");
+        if (!isKnown)
+        {
+            keys.Warning($"{stack.Show(path)} has no files, so it becomes the named volume {mount.Source} on the task's node");
+        }
+        else if (isOnOneNode)
+        {
+            KeepReplicasTogether(service, path, mount.Source);
+        }
         return mount;
     }
 

@@ -95,7 +95,9 @@ internal sealed class StackDraft(ComposeProject project, IComposeFiles files, Pr
     {
         try
         {
-            return files.Read(path, maxBytes);
+            byte[] bytes = files.Read(path, maxBytes);
+            project.Used.Files[path] = bytes;
+            return bytes;
         }
         catch (IOException e)
         {

@@ -1,7 +1,9 @@
 using System.CommandLine;
+using Skep.Api;
 using Skep.Compose.Model;
 using Skep.Compose.Reading;
 using Skep.Compose.Translation;
+using Skep.Specs.Stacks;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
@@ -57,16 +59,17 @@ internal static class ComposeFlags
         return project;
     }
 
-    /// <summary>The specs of the stack. Null if the files have errors; the command has then failed.</summary>
+    /// <summary>The specs of the stack, and their source. Null if the files have errors; the command has then failed.</summary>
     /// <param name="builds">Receives the images to build; null to ignore the key <c>build</c>.</param>
-    public static async Task<StackSpec?> ReadStackAsync(Session s, List<ImageBuild>? builds, CancellationToken ct)
+    public static async Task<(StackSpec Stack, StackSource? Source)?> ReadStackAsync(
+        Session s, List<ImageBuild>? builds, CancellationToken ct)
     {
         var problems = new Problems();
         (ComposeProject? project, DiskFiles files) = Read(s, GivenName(s), problems);
         StackSpec? stack = project is null ? null
             : StackTranslator.Translate(project, files, problems, builds, await StackDirectories.FindAsync(s, project, ct));
         Print(s, problems.All);
-        return stack;
+        return stack is null ? null : (stack, SourceOf(s, project!, files, stack));
     }
 
     /// <summary>Prints a problem as <c>FILE:LINE: message</c>. An error makes the command fail.</summary>
@@ -87,6 +90,40 @@ internal static class ComposeFlags
         foreach (ComposeProblem problem in problems.OrderBy(static p => p.IsError))
         {
             Print(s, problem.IsError, new Location(problem.File, (int)problem.Line).ToString(), problem.Message);
+        }
+    }
+
+    // Null, with a warning, if it cannot be sent.
+    private static StackSource? SourceOf(Session s, ComposeProject project, DiskFiles files, StackSpec stack)
+    {
+        const string NotKept = "the stack's files are not kept for export and editing";
+        try
+        {
+            StackSource source = ProjectSource.Of(project, files);
+            RenameStandardInput(source);
+            if (source.CalculateSize() + stack.CalculateSize() <= StackLimits.MaxBytes)
+            {
+                return source;
+            }
+            s.Around.Warn($"{NotKept}: with the stack, they exceed {ByteSizes.Format(StackLimits.MaxBytes)}");
+        }
+        catch (IOException e)
+        {
+            s.Around.Warn($"{NotKept}: {e.Message}");
+        }
+        return null;
+    }
+
+    private static void RenameStandardInput(StackSource source)
+    {
+        if (source.Files.FirstOrDefault(static file => Path.GetFileName(file.Path) == StandardInput) is not { } input)
+        {
+            return;
+        }
+        string name = input.Path[..^StandardInput.Length] + "compose.yaml";
+        if (source.ComposeFiles.IndexOf(input.Path) is >= 0 and int index && source.Files.All(file => file.Path != name))
+        {
+            source.ComposeFiles[index] = input.Path = name;
         }
     }
 

@@ -13,7 +13,7 @@ using Swarmctl.Services;
 
 namespace Swarmctl.Stacks;
 
-/// <summary><c>stack plan</c> and <c>stack deploy</c>.</summary>
+/// <summary><c>stack plan</c>, <c>stack deploy</c> and <c>stack rollback</c>.</summary>
 internal static class DeployCommand
 {
     public const string Name = "deploy";
@@ -35,6 +35,10 @@ internal static class DeployCommand
     private static readonly Option<bool> Quiet = CommonFlags.Quiet("Print only warnings and errors");
     private static readonly Option<string> Timeout = CommonFlags.Text(
         "--timeout", "How long each service may take to become ready before the deployment fails (default 15m)", "duration");
+    private static readonly Option<ulong> To = CommonFlags.Count(
+        "--to", "The deployment to return to, as in stack history (default: the last that succeeded before the latest change)");
+    private static readonly Option<bool> PruneLater = new("--prune") { Description = "Remove the services that were added since" };
+    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Show the plan, and change nothing" };
 
     public static Command Plan() => CommandFactory.Make(
         "plan", "Show what a deployment would do, and change nothing; images are neither built nor pushed", ShowPlanAsync,
@@ -44,6 +48,10 @@ internal static class DeployCommand
         Name, "Build and push a stack's images, deploy or update it, and follow the deployment", DeployAsync,
         [ComposeFlags.Name, .. ComposeFlags.All, Prune, Node, StackDirectories.Flag, NoBuild, .. StackImages.Flags, Detach, Quiet, Timeout])
         .Alias("up");
+
+    public static Command Rollback() => CommandFactory.Make(
+        "rollback", "Deploy an earlier deployment of a stack again; jobs do not run, and data is not rolled back", RollBackAsync,
+        [ComposeFlags.Name, .. ComposeFlags.ForName, To, PruneLater, DryRun, Detach, Quiet, Timeout]);
 
     private static async Task ShowPlanAsync(Session s, CancellationToken ct)
     {
@@ -56,15 +64,46 @@ internal static class DeployCommand
             s.Around.Warn(
                 $"a plan builds and pushes nothing, so it does not show changes to these images: {string.Join(", ", builds.Images)}");
         }
+        Show(s, request.Stack.Name, plan);
+    }
+
+    private static void Show(Session s, string name, StackPlan plan)
+    {
         if (s.Json)
         {
             s.WriteJson(plan);
         }
         else if (!s.HasFailed)
         {
-            PlanText.Write(s.Output, request.Stack.Name, plan);
+            PlanText.Write(s.Output, name, plan);
         }
     }
+
+    private static async Task RollBackAsync(Session s, CancellationToken ct)
+    {
+        string name = ComposeFlags.NameOf(s);
+        var request = new DeployStackRequest
+        {
+            Stack = new() { Name = name },
+            RollbackTo = await StackHistoryCommand.RollbackTargetAsync(s, name, s.Has(To) ? s.Flags.GetValue(To) : null, ct),
+            Prune = s.Flags.GetValue(PruneLater),
+            Timeout = s.Has(Timeout) ? CommonFlags.Duration(s, Timeout) : null,
+        };
+        if (!IsSilent(s))
+        {
+            s.Output.WriteLine($"Rolling back to deployment {request.RollbackTo}");
+            await s.Output.FlushAsync(ct);
+        }
+        StackPlan plan = await RequestPlanAsync(s, request, ct);
+        if (s.Flags.GetValue(DryRun))
+        {
+            Show(s, name, plan);
+            return;
+        }
+        await CarryOutAsync(s, request, plan, ct);
+    }
+
+    private static bool IsSilent(Session s) => s.Json || s.Flags.GetValue(Quiet);
 
     private static async Task DeployAsync(Session s, CancellationToken ct)
     {
@@ -73,14 +112,19 @@ internal static class DeployCommand
         {
             return;
         }
-        string name = request.Stack.Name;
-        bool isSilent = s.Json || s.Flags.GetValue(Quiet);
         if (builds is not null && !s.HasFailed)
         {
             // The first plan has checked everything but the new images.
-            await builds.RunAsync(isSilent, ct);
+            await builds.RunAsync(IsSilent(s), ct);
             plan = await RequestPlanAsync(s, request, ct);
         }
+        await CarryOutAsync(s, request, plan, ct);
+    }
+
+    private static async Task CarryOutAsync(Session s, DeployStackRequest request, StackPlan plan, CancellationToken ct)
+    {
+        string name = request.Stack.Name;
+        bool isSilent = IsSilent(s);
         GetStackResponse? stack = null;
         List<string> copied = [];
         if (!s.HasFailed)
@@ -116,10 +160,11 @@ internal static class DeployCommand
     {
         List<ImageBuild>? images = s.Flags.GetValue(NoBuild) ? null : [];
         request.Prune = s.Flags.GetValue(Prune);
-        if ((request.Stack = await ComposeFlags.ReadStackAsync(s, images, ct)) is not { } stack)
+        if (await ComposeFlags.ReadStackAsync(s, images, ct) is not var (stack, source))
         {
             return null;
         }
+        (request.Stack, request.Source) = (stack, source);
         StackBuilds? builds = images is { Count: > 0 } ? new(s, stack, images) : null;
         await StackImages.ApplyAsync(s, stack, builds, ct);
         request.NodeId = await NodeIdAsync(s, ct);

@@ -24,6 +24,7 @@ internal static class StackCommands
             "config", "Print the compose files, merged and with variables replaced; builds nothing, and needs no cluster", ConfigAsync,
             [ComposeFlags.Name, .. ComposeFlags.All]),
         DeployCommand.Deploy(),
+        ExportStackCommand.Make(),
         StackHistoryCommand.Make(),
         ServiceLogs.Command("Obtain log output from the services of a stack", StackAndServices, SelectLogsAsync, ComposeFlags.ForName),
         CommandFactory.Make("ls", "List stacks", ListAsync, Quiet).Alias("list"),
@@ -32,6 +33,7 @@ internal static class StackCommands
             "ps", "List the tasks of a stack", ListTasksAsync,
             [ComposeFlags.Name, TaskHistory.Filter, TaskHistory.Quiet, .. ComposeFlags.ForName]),
         RemoveStackCommand.Make(),
+        DeployCommand.Rollback(),
         RunInStackCommand.Make(),
         CommandFactory.Make(
             "services", "List the services of a stack", ListServicesAsync,

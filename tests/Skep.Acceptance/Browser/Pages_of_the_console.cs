@@ -20,7 +20,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         ("Edit", "would fit"),
         ("Stacks", "tour"),
         ("tour", "tour_idle"),
-        ("Deploy a file", "Compose file"),
+        ("Edit", "Compose file"),
         ("Nodes", "Add a node"),
         ("node-1", "shown.1"),
         ("Managers", "leader"),
@@ -142,6 +142,20 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         await Expect(tab.Card("Deployment 1")).ToContainTextAsync("waits for shop_db");
         await tab.IsAccessibleAsync();
         await tab.FollowAsync("shop_db", "shop");
+
+        // The editor opens with what was deployed, and a rollback returns to it.
+        await tab.FollowAsync("Edit");
+        await Expect(tab.Field("Variables as KEY=VALUE")).ToHaveValueAsync($"KEY={Secret}\n");
+        await text.FillAsync((await text.InputValueAsync()).Replace("absent:1", "absent:2", StringComparison.Ordinal));
+        await tab.Button("Plan").ClickAsync();
+        await Expect(tab.Card("Plan for shop")).ToContainTextAsync("absent:2");
+        await tab.Button("Deploy").ClickAsync();
+        await tab.Button("Roll back to 1").ClickAsync();
+        await Expect(tab.Dialog).ToContainTextAsync("data is not rolled back");
+        await tab.IsAccessibleAsync();
+        await tab.ConfirmAsync("Roll back");
+        await Expect(tab.Card("History")).ToContainTextAsync("rollback to 1");
+
         await tab.Button("Remove").ClickAsync();
         await Expect(tab.Dialog).ToContainTextAsync("Volumes stay");
         await tab.ConfirmAsync("Remove");

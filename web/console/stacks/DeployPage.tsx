@@ -2,16 +2,19 @@ import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { decodeFile } from "../api/bytes";
 import { call } from "../api/client";
+import { messageOf, Refused } from "../api/errors";
 import { newDrafts } from "../editor/drafts";
 import { goTo, pathTo } from "../frame/route";
 import { useAction } from "../parts/action";
 import { FileButton, readFile } from "../parts/Files";
 import { Check, Entries, Field } from "../parts/Form";
 import { Card, Page } from "../parts/Layout";
-import { ErrorNote, State } from "../parts/State";
+import { ErrorNote, Pending, State } from "../parts/State";
 import { counted } from "../text/format";
 import { useRights } from "../users/permissions";
+import { draftOf, withFile } from "./kept";
 import { stackOfRole } from "./names";
+import { OtherFiles } from "./OtherFiles";
 import { PlanView } from "./PlanView";
 import { ProblemList } from "./ProblemList";
 import { rangeOfLine, type Source } from "./problems";
@@ -19,21 +22,60 @@ import { canDeploy, cautionsOf, deploy, type Draft, MAX_BYTES, review, type Revi
 
 export function DeployPage({ name }: { name?: string }) {
   const rights = useRights();
+  if (!rights.hasAnywhere("OPERATOR"))
+    return (
+      <Page title="Deploy a stack">
+        <p>Deploying a stack needs the operator role. An administrator can grant it.</p>
+      </Page>
+    );
+  if (name) return <EditPage name={name} />;
   return (
     <Page title="Deploy a stack">
-      {rights.hasAnywhere("OPERATOR") ? (
-        <DeployForm name={name ?? stackOfRole(rights.neededLabels("OPERATOR"))} cancelPath={pathTo("stacks", name)} />
-      ) : (
-        <p>Deploying a stack needs the operator role. An administrator can grant it.</p>
-      )}
+      <DeployForm name={stackOfRole(rights.neededLabels("OPERATOR"))} cancelPath={pathTo("stacks")} />
     </Page>
   );
 }
 
 const drafts = newDrafts<Draft>();
 
+interface Opened {
+  draft?: Draft;
+  whyEmpty?: string;
+}
+
+function EditPage({ name }: { name: string }) {
+  const cancelPath = pathTo("stacks", name);
+  const [opened, setOpened] = useState<Opened | undefined>(drafts.has(cancelPath) ? {} : undefined);
+  useEffect(() => {
+    if (!opened) void open(name).then(setOpened);
+  }, []);
+  return (
+    <Page title={`Edit ${name}`}>
+      {opened?.whyEmpty && (
+        <p class="note" role="status">
+          <State tone="warning">{opened.whyEmpty}</State>
+        </p>
+      )}
+      {opened ? <DeployForm name={name} cancelPath={cancelPath} initial={opened.draft} /> : <Pending />}
+    </Page>
+  );
+}
+
+async function open(name: string): Promise<Opened> {
+  try {
+    const response = await call("Stacks/GetSource", { name });
+    if (!response.binds_directories) return { draft: draftOf(name, response) };
+    return { whyEmpty: "The stack binds directories of a node, so edit its files there, and use swarmctl stack deploy." };
+  } catch (error) {
+    const isMissing = error instanceof Refused && error.code === "NotFound";
+    return { whyEmpty: `${isMissing ? "The stack has kept no files" : `The files cannot be loaded: ${messageOf(error)}`}. Paste them.` };
+  }
+}
+
 // The text may contain secrets, so it exists only in memory, and autocomplete="off" keeps it out of the browser's saved sessions.
-function DeployForm({ name, cancelPath }: { name: string; cancelPath: string }) {
+function DeployForm({ name, cancelPath, initial }: { name: string; cancelPath: string; initial?: Draft }) {
+  const [first] = useState(drafts.get(cancelPath) ?? initial);
+  const kept = useRef(first?.kept);
   const form = useRef<HTMLFormElement>(null);
   const result = useRef<HTMLDivElement>(null);
   const areas = { text: useRef<HTMLTextAreaElement>(null), variables: useRef<HTMLTextAreaElement>(null) };
@@ -45,7 +87,7 @@ function DeployForm({ name, cancelPath }: { name: string; cancelPath: string }) 
     if (current) result.current?.focus();
   }, [reviewed]);
   useLayoutEffect(() => {
-    for (const [field, value] of Object.entries<string | boolean>({ ...drafts.get(cancelPath) })) {
+    for (const [field, value] of Object.entries({ ...first })) {
       Object.assign(form.current?.elements.namedItem(field) ?? {}, typeof value === "boolean" ? { checked: value } : { value });
     }
   }, []);
@@ -58,7 +100,7 @@ function DeployForm({ name, cancelPath }: { name: string; cancelPath: string }) 
       entries.text("variables"),
       entries.text("profiles"),
     ];
-    const typed = { name, text, variables, profiles, prune: entries.has("prune") };
+    const typed = { name, text, variables, profiles, prune: entries.has("prune"), kept: kept.current };
     setDraft(typed);
     drafts.set(cancelPath, typed);
     return typed;
@@ -66,6 +108,10 @@ function DeployForm({ name, cancelPath }: { name: string; cancelPath: string }) 
   function onInput() {
     action.forgetError();
     read();
+  }
+  // The event then reaches the form.
+  function editFile(path: string, text: string) {
+    kept.current &&= { ...kept.current, source: withFile(kept.current.source, path, text) };
   }
   function plan(event: Event) {
     event.preventDefault();
@@ -101,6 +147,7 @@ function DeployForm({ name, cancelPath }: { name: string; cancelPath: string }) 
             onLoad={onInput}
             placeholder="KEY=VALUE, as in a .env file"
           />
+          {first?.kept && <OtherFiles source={first.kept.source} onEdit={editFile} />}
         </div>
       </div>
       {reviewed && (

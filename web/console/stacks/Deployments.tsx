@@ -5,11 +5,13 @@ import { Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
 import { words } from "../text/format";
 import { DeploymentState } from "./DeploymentState";
+import { RollbackButton } from "./RollbackButton";
 
 const FIELDS_SHOWN = 5;
 
-export function Deployments({ name }: { name: string }) {
+export function Deployments({ name, canChange }: { name: string; canChange: boolean }) {
   const history = useWatch("Stacks/History", { name });
+  const latest = history.response?.deployments?.[0]?.number;
   return (
     <TableCard
       title="History"
@@ -18,7 +20,14 @@ export function Deployments({ name }: { name: string }) {
       keyOf={(deployment) => deployment.number}
       empty="No deployment has been recorded."
       columns={[
-        ["Deployment", (deployment) => <b>{deployment.number}</b>],
+        [
+          "Deployment",
+          ({ number, rollback_of: earlier }) => (
+            <Detailed detail={earlier && `rollback to ${earlier}`}>
+              <b>{number}</b>
+            </Detailed>
+          ),
+        ],
         [
           "Started",
           (deployment) => (
@@ -41,6 +50,12 @@ export function Deployments({ name }: { name: string }) {
             </Detailed>
           ),
           "wide",
+        ],
+        [
+          "Actions",
+          ({ number = "", is_kept: isKept }) =>
+            canChange && isKept && number !== latest && <RollbackButton name={name} to={number} label={`Roll back to ${number}`} />,
+          "buttons",
         ],
       ]}
     />

@@ -3,19 +3,19 @@ import { State } from "../parts/State";
 import { visible } from "../text/format";
 import type { Problem, Source } from "./problems";
 
-export function ProblemList({ problems, onShow }: { problems: Problem[]; onShow: (source: Source, line: number) => void }) {
+export function ProblemList({ problems, onShow }: { problems: Problem[]; onShow?: (source: Source, line: number) => void }) {
   return (
     <Card title="Problems">
       <ul class="problems">
-        {problems.map(({ isError, source, line, subject, message }, index) => (
+        {problems.map(({ isError, source, line, elsewhere, subject, message }, index) => (
           <li key={index}>
             <State tone={isError ? "bad" : "warning"}>{isError ? "error" : "warning"}</State>
-            {line && (
+            {line && onShow && (
               <button type="button" class="link" onClick={() => onShow(source, line)}>
                 {source === "variables" ? "Variables, line" : "Line"} {line}
               </button>
             )}
-            <span class="message">{visible(subject ? `${subject}: ${message}` : message)}</span>
+            <span class="message">{visible([elsewhere, subject, message].filter(Boolean).join(": "))}</span>
           </li>
         ))}
       </ul>

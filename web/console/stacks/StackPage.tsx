@@ -35,7 +35,7 @@ export function StackPage({ name }: { name: string }) {
   const actions = (
     <>
       <a class="button" href={pathTo("stacks", DEPLOY_PATH, name)}>
-        Deploy a file
+        Edit
       </a>
       <button class="destructive" onClick={() => remove(name, volumes)}>
         Remove
@@ -59,7 +59,7 @@ export function StackPage({ name }: { name: string }) {
           <Chips of={volumes} />
         </Card>
       )}
-      {deployment && <Deployments name={name} />}
+      {deployment && <Deployments name={name} canChange={canChange} />}
       <Command line={swarmctl("stack", "services", name)} />
     </Page>
   );

@@ -1,8 +1,8 @@
 // The problems of a pasted file, each with the line that causes it.
 import type { ComposeProblem, SpecProblem, StackPlan } from "@contracts";
 
-/** The name under which managers report the variables. Any other name is the compose file's. */
-const VARIABLES_FILE = ".env";
+/** The names under which managers report the variables of a pasted and of an edited file. */
+const VARIABLES_FILES = [".env", "/.env"];
 
 export type Source = "text" | "variables";
 
@@ -14,14 +14,21 @@ export interface Problem {
   source: Source;
   /** Counted from 1. */
   line?: number;
+  /** FILE:LINE, if it is in another of the stack's files. */
+  elsewhere?: string;
 }
 
-const sourceOf = (file?: string): Source => (file === VARIABLES_FILE ? "variables" : "text");
+type Place = Pick<Problem, "source" | "line" | "elsewhere">;
 
-export const problemsOfFile = (problems: ComposeProblem[] = []): Problem[] =>
-  problems.map(({ is_error = false, file, line, message = "" }) => ({ isError: is_error, message, source: sourceOf(file), line }));
+function placeOf(otherFiles: string[], file = "", line?: number): Place {
+  if (otherFiles.includes(file)) return { source: "text", elsewhere: line ? `${file}:${line}` : file };
+  return { source: VARIABLES_FILES.includes(file) ? "variables" : "text", line };
+}
 
-export function problemsOfPlan(plan: StackPlan, locations: Record<string, string> = {}): Problem[] {
+export const problemsOfFile = (problems: ComposeProblem[] = [], otherFiles: string[] = []): Problem[] =>
+  problems.map(({ is_error = false, file, line, message = "" }) => ({ isError: is_error, message, ...placeOf(otherFiles, file, line) }));
+
+export function problemsOfPlan(plan: StackPlan, locations: Record<string, string> = {}, otherFiles: string[] = []): Problem[] {
   return [
     { plan, kind: "", name: "" },
     ...(plan.objects ?? []).map(({ kind = "", plan = {} }) => ({ plan, kind, name: plan.name ?? "" })),
@@ -30,18 +37,18 @@ export function problemsOfPlan(plan: StackPlan, locations: Record<string, string
       isError,
       message,
       subject: kind ? `${kind} ${name}` : undefined,
-      ...locate(locations, `${kind}/${name}`, field),
+      ...locate(locations, `${kind}/${name}`, field, otherFiles),
     });
     return [...errors.map((error) => convert(error, true)), ...warnings.map((warning) => convert(warning, false))];
   });
 }
 
 /** Finds the longest prefix of the field that has a location, or else the object's location. */
-function locate(locations: Record<string, string>, object: string, field: string): Pick<Problem, "source" | "line"> {
+function locate(locations: Record<string, string>, object: string, field: string, otherFiles: string[]): Place {
   const ends = [...field.matchAll(/[.[]|$/g)].map(({ index }) => index).reverse();
   const location = [...ends.map((end) => `${object}/${field.slice(0, end)}`), object].map((key) => locations[key]).find(Boolean);
   const [, file, line] = /^(.*):(\d+)$/.exec(location ?? "") ?? [];
-  return { source: sourceOf(file), line: line ? Number(line) : undefined };
+  return placeOf(otherFiles, file, line ? Number(line) : undefined);
 }
 
 /** Errors first, then in the order of the text. */

@@ -1,10 +1,11 @@
 // From a pasted file to its plan, and from the plan to a deployment. The file and its variables travel only in request bodies.
-import type { DeployStackRequest, StackPlan, StackSpec } from "@contracts";
+import type { DeployStackRequest, StackPlan, StackSource, StackSpec } from "@contracts";
 import { encodeText } from "../api/bytes";
 import type { call } from "../api/client";
 import { fail, Refused } from "../api/errors";
 import { pinImage } from "../services/pin";
 import { bytes, counted } from "../text/format";
+import { otherFilesOf, withKeptImages } from "./kept";
 import { type Problem, problemsOfFile, problemsOfPlan, type Source, sorted } from "./problems";
 import { lacksStacks, NEEDS_UPGRADE } from "./support";
 
@@ -20,6 +21,8 @@ export interface Draft extends Record<Source, string> {
   /** Separated by commas or spaces. */
   profiles: string;
   prune: boolean;
+  /** The deployment whose files are being edited. */
+  kept?: { stack: string; number: string; source: StackSource; images?: Record<string, string> };
 }
 
 export interface Review {
@@ -27,6 +30,7 @@ export interface Review {
   problems: Problem[];
   /** Absent if the file has errors. */
   stack?: StackSpec;
+  source?: StackSource;
   plan?: StackPlan;
   /** The plan replaces one that was out of date when the user deployed it. */
   isReplacement?: boolean;
@@ -47,25 +51,49 @@ export function cautionsOf({ plan: { objects = [] } = {}, problems }: Review): s
 export async function review(send: typeof call, draft: Draft): Promise<Review> {
   checkSize("The compose file", draft.text, MAX_BYTES.text);
   checkSize("The text of the variables", draft.variables, MAX_BYTES.variables);
-  const { stack: translated, problems } = await send("ComposeFiles/Translate", {
+  const {
+    stack: fromFile,
+    source,
+    problems,
+  } = await send("ComposeFiles/Translate", {
     name: draft.name.trim(),
     text: draft.text,
     variables: draft.variables,
     profiles: draft.profiles.split(/[\s,]+/).filter(Boolean),
+    edited: draft.kept?.source,
   }).catch(explain);
-  const ofFile = problemsOfFile(problems);
-  if (!translated) return { draft, problems: sorted(ofFile) };
+  const otherFiles = otherFilesOf(draft.kept?.source).map(({ path = "" }) => path);
+  const ofFile = problemsOfFile(problems, otherFiles);
+  if (!fromFile) return { draft, problems: sorted(ofFile) };
+  const translated = withKeptImages(fromFile, draft.kept?.images);
 
-  const first = await planOf(send, translated, draft);
+  const first = await planOf(send, requestOf(translated, source, draft));
   const { stack, unpinned } = await pinImages(send, translated, withNewImages(first));
-  const plan = JSON.stringify(stack) === JSON.stringify(translated) ? first : await planOf(send, stack, draft);
-  return { draft, stack, plan, problems: sorted([...ofFile, ...unpinned, ...problemsOfPlan(plan, stack.locations)]) };
+  const plan = JSON.stringify(stack) === JSON.stringify(translated) ? first : await planOf(send, requestOf(stack, source, draft));
+  const ofPlan = problemsOfPlan(plan, stack.locations, otherFiles);
+  return { draft, stack, source, plan, problems: sorted([...ofFile, ...unpinned, ...ofPlan, ...(await laterDeployment(send, draft))]) };
+}
+
+// Someone else may have deployed the stack since its files were loaded.
+async function laterDeployment(send: typeof call, { name, kept }: Draft): Promise<Problem[]> {
+  if (kept?.stack !== name.trim()) return [];
+  const history = await send("Stacks/History", { name: kept.stack }).catch((error: unknown) => {
+    // The stack has been removed, and these may be the last copy of its files.
+    if (error instanceof Refused && error.code === "NotFound") return undefined;
+    throw error;
+  });
+  const latest = history?.deployments?.[0];
+  if (!latest || latest.number === kept.number) return [];
+  const message =
+    `These files are from deployment ${kept.number}, but ${latest.author ?? "someone"} has made deployment ${latest.number ?? ""} since. ` +
+    "Deploying them undoes that. To start from the new files, cancel and edit again.";
+  return [{ isError: false, message, source: "text" }];
 }
 
 /** Deploys exactly what was reviewed. If the cluster has changed since, it deploys nothing and returns a new review. */
-export async function deploy(send: typeof call, { draft, stack = {}, plan }: Review): Promise<Review | undefined> {
+export async function deploy(send: typeof call, { draft, stack = {}, source, plan }: Review): Promise<Review | undefined> {
   try {
-    const { deployment } = await send("Stacks/Deploy", { ...requestOf(stack, draft), fingerprint: plan?.fingerprint });
+    const { deployment } = await send("Stacks/Deploy", { ...requestOf(stack, source, draft), fingerprint: plan?.fingerprint });
     if (deployment) return undefined;
   } catch (error) {
     if (!(error instanceof Refused && error.code === "Aborted")) explain(error);
@@ -73,8 +101,7 @@ export async function deploy(send: typeof call, { draft, stack = {}, plan }: Rev
   return { ...(await review(send, draft)), isReplacement: true };
 }
 
-function planOf(send: typeof call, stack: StackSpec, draft: Draft): Promise<StackPlan> {
-  const request = requestOf(stack, draft);
+function planOf(send: typeof call, request: DeployStackRequest): Promise<StackPlan> {
   checkSize("With its aliases and variables expanded, the stack", JSON.stringify(request), MAX_REQUEST_BYTES - FINGERPRINT_BYTES);
   return send("Stacks/Plan", request).catch(explain);
 }
@@ -110,7 +137,11 @@ async function pinImages(
 }
 
 // Managers ignore the locations.
-const requestOf = (stack: StackSpec, { prune }: Draft): DeployStackRequest => ({ stack: { ...stack, locations: undefined }, prune });
+const requestOf = (stack: StackSpec, source: StackSource | undefined, { prune }: Draft): DeployStackRequest => ({
+  stack: { ...stack, locations: undefined },
+  source,
+  prune,
+});
 
 function checkSize(what: string, text: string, maxBytes: number): void {
   if (encodeText(text).length > maxBytes) fail(`${what} is larger than the limit of ${bytes(maxBytes)}. Use swarmctl stack deploy.`);

@@ -35,6 +35,19 @@ test("the stack that was planned is deployed, with the plan's fingerprint", asyn
   ]);
 });
 
+test("an edit keeps the images of its deployment, warns of a later one, and survives the stack's removal", async () => {
+  const spec = { annotations: { labels: { "com.docker.stack.image": "shop-web" } }, task: { container: { image: "shop-web:latest" } } };
+  const translated = { stack: { name: "shop", services: [{ spec }] } };
+  const draft = { ...DRAFT, kept: { stack: "shop", number: "3", source: {}, images: { "shop-web": "shop-web@sha256:3" } } };
+
+  const overtaken = await review(manager(translated, {}, { deployments: [{ number: "4", author: "ann" }] }).send, draft);
+  const removed = await review(manager(translated, {}, new Refused({ code: "NotFound", message: "none" })).send, draft);
+
+  assert.equal(overtaken.stack?.services?.[0]?.spec?.task?.container?.image, "shop-web@sha256:3");
+  assert.match(overtaken.problems[0]?.message ?? "", /from deployment 3, but ann has made deployment 4 since/);
+  assert.deepEqual([canDeploy(removed), removed.problems], [true, []]);
+});
+
 test("new tags are pinned, and one that cannot be pinned is a warning", async () => {
   const serviceWith = (image: string) => ({ spec: { annotations: { name: image.split(":")[0] }, task: { container: { image } } } });
   const translated = { stack: { services: ["web:1", "local:1", "db:1"].map(serviceWith) } };

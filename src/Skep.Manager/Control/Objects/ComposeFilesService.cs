@@ -2,6 +2,7 @@ using System.Text;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Compose.Translation;
+using Skep.Specs.Stacks;
 using Skep.V1;
 
 namespace Skep.Manager.Control;
@@ -41,6 +42,11 @@ public sealed class ComposeFilesService : ComposeFiles.ComposeFilesBase, IDispos
                 throw new RpcException(new(StatusCode.ResourceExhausted, $"{MaxCalls} compose files are waiting to be read: try again"));
             }
             TranslateComposeResponse response = await TranslateInTurnAsync(request, context.CancellationToken);
+            if (response.Source is not null && response.CalculateSize() > StackLimits.MaxBytes)
+            {
+                response.Source = null;
+                response.Problems.Add(new ComposeProblem { Message = "the stack is too large to keep its files for export and editing" });
+            }
             return response.CalculateSize() <= MaxResponseBytes
                 ? response
                 : throw Refusal.Invalid(
@@ -60,6 +66,10 @@ public sealed class ComposeFilesService : ComposeFiles.ComposeFilesBase, IDispos
         CheckSize("the compose file", request.Text, MaxTextBytes);
         CheckSize("the text of the variables", request.Variables, MaxVariablesBytes);
         CheckSize("the stack's name", request.Name, MaxNameBytes);
+        if (request.Edited is { } edited && SourceRules.WhyInvalid(edited) is { } invalid)
+        {
+            throw Refusal.Invalid($"the edited source is invalid: {invalid}");
+        }
         if (request.Profiles.Count > MaxProfiles)
         {
             throw Refusal.Invalid($"the request has {request.Profiles.Count} profiles: expected at most {MaxProfiles}");

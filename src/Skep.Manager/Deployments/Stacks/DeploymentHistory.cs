@@ -14,7 +14,7 @@ internal static class DeploymentHistory
     /// <summary>More than the record of a stack takes.</summary>
     public const int MaxBytes = MaxKept * (MaxChangeBytes + MaxOwnerBytes + 4096);
 
-    private const int MaxKept = 10;
+    private const int MaxKept = KeptDeployments.MaxKept;
     private const int MaxChangeBytes = 16 * 1024;
     private const int MaxOwnerBytes = 16 * 1024;
     private const int MaxFields = 20;
@@ -53,12 +53,14 @@ internal static class DeploymentHistory
                 visible.Deployments.Add(part);
             }
         }
+        visible.RollbackTarget = StackRollback.TargetOf(visible.Deployments);
         return visible;
     }
 
     /// <summary>Adds a deployment that is about to replace the stored one.</summary>
-    public static void Add(WriteTransaction tx, StoredDeployment deployment, StackPlan plan)
+    public static void Add(WriteTransaction tx, PlannedDeployment planned)
     {
+        (StoredDeployment deployment, StackPlan plan) = (planned.Deployment, planned.Plan);
         StoredHistory earlier = StoredDeployments.Find(tx, deployment.Stack) is { } previous ? Of(tx, previous) : new();
         if (earlier.Deployments is [{ State: Deployment.Types.State.Running } superseded, ..])
         {
@@ -68,7 +70,13 @@ internal static class DeploymentHistory
         List<PlannedObject> changes =
             [.. plan.Objects.Where(static o => o.Action is not (PlannedObject.Types.Action.None or PlannedObject.Types.Action.Keep))];
         int bytes = 0;
-        var entry = new Deployment { Author = deployment.Author };
+        var entry = new Deployment
+        {
+            Author = deployment.Author,
+            RollbackOf = planned.RollbackOf,
+            IsKept = planned.Keeping.Compressed is not null,
+            HasSource = planned.Keeping.HasSource,
+        };
         entry.Changes.Add(changes.Select(InShort).TakeWhile(o => (bytes += o.CalculateSize()) <= MaxChangeBytes));
         entry.MoreChanges = (uint)(changes.Count - entry.Changes.Count);
         var history = new StoredHistory { Deployments = { entry, earlier.Deployments.Take(MaxKept - 1) } };

@@ -52,6 +52,7 @@ internal static class DeploymentWriter
             writes.Enqueue(
                 (spec.CalculateSize(), tx => StoredDeployments.Specs.Put(tx, StoredDeployments.SpecKeyOf(deployment, step), spec)));
         }
+        writes.Enqueue((KeptDeployments.MaxBytes, tx => KeptDeployments.Set(tx, deployment, planned.Keeping.Compressed)));
         writes.Enqueue((deployment.CalculateSize() + DeploymentHistory.MaxBytes + (planned.Directories?.CalculateSize() ?? 0), Commit));
         for (bool isFirst = true; writes.Count > 0; isFirst = false)
         {
@@ -81,7 +82,7 @@ internal static class DeploymentWriter
         void Commit(WriteTransaction tx)
         {
             StoredDeployments.Drafts.Remove(tx, deployment.Id);
-            DeploymentHistory.Add(tx, deployment, planned.Plan);
+            DeploymentHistory.Add(tx, planned);
             StoredDeployments.Put(tx, deployment);
             if (planned.Directories is { } directories)
             {

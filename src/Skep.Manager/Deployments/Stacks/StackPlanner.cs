@@ -26,6 +26,11 @@ internal sealed record PlannedDeployment(
     /// <summary>The new record of the stack's project directories; null if it stays.</summary>
     public StoredDirectories? Directories { get; set; }
 
+    public DeploymentKeeping Keeping { get; set; } = new();
+
+    /// <summary>The number of the deployment that it returns to; 0 for none.</summary>
+    public ulong RollbackOf { get; init; }
+
     public bool HasErrors => Plan.Errors.Count > 0 || Plan.Objects.Any(static o => o.Plan.Errors.Count > 0);
 }
 
@@ -49,6 +54,7 @@ internal sealed class StackPlanner
     private readonly InheritedVolumes _inherited;
     private readonly StackPlacement _placement;
     private readonly SharedAliases _aliases;
+    private readonly ManualChanges _manual;
     private readonly PlannedDeployment _result;
     private readonly HashSet<(string Kind, string Name)> _names = [];
     private readonly Dictionary<string, string> _newNames = new(StringComparer.Ordinal);
@@ -66,6 +72,7 @@ internal sealed class StackPlanner
         // Admission repeats the pin, and reports its errors.
         _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())), _placement.Choose);
         _inherited = new(_stack, _scope, new(() => _run.Found.Value.OfCompose(all.List<Node>())));
+        _manual = new(previous, () => FindKept(previous!.Number), _objects);
         var deployment = new StoredDeployment
         {
             Stack = name,
@@ -75,7 +82,7 @@ internal sealed class StackPlanner
             Timeout = request.Timeout ?? DefaultTimeout,
             AnyLabel = { request.AnyLabel },
         };
-        _result = new(new() { Fingerprint = _stack.Fingerprint }, deployment, previous, [], []);
+        _result = new(new() { Fingerprint = _stack.Fingerprint }, deployment, previous, [], []) { RollbackOf = request.RollbackTo };
     }
 
     /// <param name="request">A request that has passed <see cref="StackLimits.Check"/>.</param>
@@ -88,7 +95,59 @@ internal sealed class StackPlanner
         planner.PlanServices();
         planner.PlanRemovals();
         planner.PlanNodes();
+        planner.CheckRollback();
+        planner.PlanKeeping();
         return planner._result;
+    }
+
+    private KeptDeployment? FindKept(ulong number) => _store.Read(view => KeptDeployments.Find(view, _objects.Stack, number));
+
+    private void CheckRollback()
+    {
+        if (_request.RollbackTo == 0)
+        {
+            return;
+        }
+        var errors = new SpecErrors();
+        errors.AddIf(
+            _result.Directories is not null,
+            "directories",
+            $"the data of a project directory has moved since deployment {_request.RollbackTo}, and a rollback would use the outdated "
+            + "place: get its files with swarmctl stack export, and deploy those");
+
+        // The earlier version of a service must not start in the middle of a migration.
+        foreach (Service job in _objects.Members.OfType<Service>().Where(s => IsRunningJob(s) && _scope.Allows(s.Spec.Annotations)))
+        {
+            string name = StackObjects.NameOf(job);
+            errors.Add("services", $"the job {name} has not ended: wait for it, or end it with swarmctl service rm {name}");
+        }
+        _result.Plan.Errors.Add(errors.All);
+
+        bool IsRunningJob(Service service) => service.Spec.IsJob() && SkepLabels.Of(service)[SkepLabels.Run] is null
+            && StepProgress.Of(service, DateTimeOffset.MinValue, _cluster) is { IsReady: false, Failure: null };
+    }
+
+    private void PlanKeeping()
+    {
+        if (_result.HasErrors || !_store.Read(static view => FinalizedRelease.Has(view, Feature.KeptDeployments)))
+        {
+            return;
+        }
+        string id = _result.Deployment.Id;
+        List<string> warnings = [];
+        if (_request.RollbackTo == 0)
+        {
+            _result.Keeping = DeploymentKeeping.OfRequest(id, _request, _stack.Services);
+        }
+        else
+        {
+            KeptDeployment earlier =
+                FindKept(_request.RollbackTo) ?? throw Refusal.NotFound(StackRollback.NotKept(_objects.Stack, _request.RollbackTo));
+            _result.Keeping = DeploymentKeeping.Of(new(earlier) { DeploymentId = id });
+            warnings.AddRange(StackRollback.WarningsFor(earlier.Stack));
+        }
+        _result.Plan.Warnings.Add(
+            warnings.Append(_result.Keeping.Warning).OfType<string>().Select(static text => new SpecProblem { Message = text }));
     }
 
     private ServiceSpec? SpecAfter(Service service) => _stack.Services.FirstOrDefault(s => s.Stored?.Id == service.Id)?.Spec
@@ -351,6 +410,10 @@ internal sealed class StackPlanner
         }
         plan.Changes.Clear();
         plan.Changes.Add(changes);
+        if (_manual.WarningFor(service, changes) is { } undone)
+        {
+            plan.Warnings.Add(undone);
+        }
         return plan;
     }
 

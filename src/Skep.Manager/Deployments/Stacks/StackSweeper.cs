@@ -53,6 +53,7 @@ internal sealed class StackSweeper(ClusterStore store, SemaphoreSlim gate, TimeP
             await RemoveObjectsAsync(ct);
             await TidyDeploymentsAsync(ct);
             await DeploymentHistory.SweepAsync(store, ct);
+            await KeptDeployments.SweepAsync(store, ct);
         }
         finally
         {

@@ -8,6 +8,7 @@ using Skep.Manager.Pins;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Volumes;
 using Skep.Manager.Why;
+using Skep.Specs;
 using Skep.Specs.Stacks;
 using Skep.Store;
 using Skep.V1;
@@ -50,7 +51,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     public override async Task<StackPlan> Plan(DeployStackRequest request, ServerCallContext context)
     {
         CancellationToken ct = context.CancellationToken;
-        List<SpecProblem> ofNodes = await PrepareAsync(request.Stack, ct);
+        List<SpecProblem> ofNodes = await PrepareAsync(request, ct);
         StackPlan plan =
             await InTurnAsync(() => Task.FromResult(StackPlanner.Plan(store, fleet, why.Digest.Snapshot(), request, ct).Plan), ct);
         plan.Errors.Add(ofNodes);
@@ -60,7 +61,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     public override async Task<DeployStackResponse> Deploy(DeployStackRequest request, ServerCallContext context)
     {
         CancellationToken ct = context.CancellationToken;
-        List<SpecProblem> ofNodes = await PrepareAsync(request.Stack, ct);
+        List<SpecProblem> ofNodes = await PrepareAsync(request, ct);
         return await InTurnAsync(() => ChangeAsync(() => DeployAsync(request, ofNodes, Principal.Of(context).Author, ct), ct), ct);
     }
 
@@ -97,6 +98,27 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         return history.Deployments.Count > 0
             ? Task.FromResult(history)
             : throw Refusal.NotFound($"stack {UserText.Short(request.Name)} has no recorded deployments");
+    }
+
+    public override Task<GetStackSourceResponse> GetSource(GetStackSourceRequest request, ServerCallContext context)
+    {
+        StoredDeployment latest = store.Read(view => StoredDeployments.Find(view, request.Name))
+            ?? throw Refusal.NotFound($"stack {UserText.Short(request.Name)} has no recorded deployments");
+        ulong number = request.Number == 0 ? latest.Number : request.Number;
+        KeptDeployment kept = FindKept(request.Name, number);
+        if (request.DeploymentId.Length > 0 && request.DeploymentId != kept.DeploymentId)
+        {
+            throw new RpcException(new(StatusCode.Aborted, "the stack has changed during the request: try again"));
+        }
+        return Task.FromResult(new GetStackSourceResponse
+        {
+            Number = number,
+            Source = kept.Source ?? throw Refusal.NotFound(
+                $"deployment {number} of stack {UserText.Short(request.Name)} has kept no files: they were too large, or its client "
+                + "did not send them. Deploy the stack with swarmctl 0.4 or later"),
+            BindsDirectories = kept.Stack.Directories.Any(static d => d.Kind == ProjectDirectory.Types.Kind.Bind),
+            Images = { ClusterImagesOf(kept.Stack) },
+        });
     }
 
     public override Task<ListStacksResponse> List(ListStacksRequest request, ServerCallContext context)
@@ -144,10 +166,25 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
 
     internal StackSweeper NewSweeper() => new(store, _gate, time, logger);
 
+    private static Dictionary<string, string> ClusterImagesOf(StackSpec stack) => stack.Services
+        .Select(static s => (Name: s.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.Image, ""), s.Spec.Task?.Container?.Image))
+        .Where(static image => image.Name.Length > 0 && ClusterImage.Is(image.Image)).DistinctBy(static image => image.Name)
+        .ToDictionary(static image => image.Name, static image => image.Image!);
+
+    private KeptDeployment FindKept(string stack, ulong number) =>
+        store.Read(view => KeptDeployments.Find(view, stack, number)) ?? throw Refusal.NotFound(StackRollback.NotKept(stack, number));
+
     // Everything that waits for nodes comes before a plan's turn. Returns the errors that they have found.
-    private async Task<List<SpecProblem>> PrepareAsync(StackSpec stack, CancellationToken ct)
+    private async Task<List<SpecProblem>> PrepareAsync(DeployStackRequest request, CancellationToken ct)
     {
-        StackLimits.Check(stack);
+        StackLimits.Check(request.Stack);
+
+        // For a user, authorization has added the services, and checked them.
+        if (request is { RollbackTo: > 0, Stack.Services.Count: 0 })
+        {
+            request.Stack = StackRollback.SpecOf(FindKept(request.Stack.Name, request.RollbackTo).Stack);
+        }
+        StackSpec stack = request.Stack;
         await UntilChangedNetworksAreGoneAsync(stack, ct);
         await new UnrecordedVolumes(store, RefreshVolumes).RefreshAsync(stack.Services.Select(static service => service.Spec), ct);
         const uint Code = (uint)StatusCode.FailedPrecondition;

@@ -1,0 +1,25 @@
+namespace Skep.Compose.Model;
+
+/// <summary>What reading and translating a project have used, so that exactly that can be kept. Paths are absolute.</summary>
+public sealed class UsedInputs
+{
+    /// <summary>In the order in which they are merged.</summary>
+    internal List<string> ComposeFiles { get; } = [];
+
+    /// <summary>The content of all files, except those that only gave the project its variables.</summary>
+    internal Dictionary<string, byte[]> Files { get; } = [];
+
+    /// <summary>The variables that were looked up, whether or not they are set.</summary>
+    internal HashSet<string> VariableNames { get; } = [];
+
+    internal List<string> Profiles { get; } = [];
+
+    /// <summary>The relative binds that have become volumes.</summary>
+    internal HashSet<string> VolumePaths { get; } = [];
+
+    /// <summary>Those of them whose data is on one node.</summary>
+    internal HashSet<string> PinnedPaths { get; } = [];
+
+    /// <summary>The paths that were written as absolute ones, or with a tilde.</summary>
+    internal HashSet<string> FixedPaths { get; } = [];
+}

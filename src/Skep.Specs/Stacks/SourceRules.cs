@@ -1,0 +1,45 @@
+using Skep.Api;
+using Skep.V1;
+
+namespace Skep.Specs.Stacks;
+
+/// <summary>Validates the source of a stack. One user sends it and another writes it to a disk, so no path may lead elsewhere.</summary>
+public static class SourceRules
+{
+    /// <summary>The maximum number of files, and of each list of names.</summary>
+    public const int MaxFiles = 2_000;
+
+    /// <summary>What a file's mode may have.</summary>
+    public const uint PermissionBits = 0b111_111_111;
+
+    private const int MaxPathChars = 1_024;
+
+    /// <summary>Why a source is invalid; null if it is valid.</summary>
+    public static string? WhyInvalid(StackSource source)
+    {
+        IList<string>[] lists = [source.ComposeFiles, source.VolumePaths, source.PinnedPaths, source.FixedFiles, source.Profiles];
+        if (source.Files.Count > MaxFiles || lists.Any(static list => list.Count > MaxFiles))
+        {
+            return $"it has more than {MaxFiles} files or profiles";
+        }
+        HashSet<string> paths = [.. source.Files.Select(static file => file.Path)];
+        if (paths.Concat(source.VolumePaths).FirstOrDefault(static path => !IsPlain(path)) is { } invalid)
+        {
+            return $"the path {UserText.Quote(UserText.Short(invalid))} is too long, is not relative, or has . or .. or a "
+                + "backslash or control character";
+        }
+        if (paths.Count < source.Files.Count)
+        {
+            return "two files have the same path";
+        }
+        if (source.Files.Any(static file => file.Mode > PermissionBits))
+        {
+            return "a file's mode has more than the permission bits";
+        }
+        return source.ComposeFiles.Count > 0 && source.ComposeFiles.All(paths.Contains) ? null : "a compose file is not among its files";
+    }
+
+    private static bool IsPlain(string path) => path.Length <= MaxPathChars
+        && !path.Any(static c => char.IsControl(c) || c == '\\')
+        && path.Split('/').All(static part => part is not ("" or "." or ".."));
+}

@@ -107,6 +107,31 @@ public sealed class A_router_and_its_daemon(RouterCluster fixture) : IClassFixtu
     }
 
     [Fact]
+    public async Task Is_a_critical_problem_while_no_router_can_start_its_process()
+    {
+        Daemon[] routers = [_c.Manager, Router];
+        static string Obstacle(Daemon router) => Path.Combine(router.StateDirectory, "traffic.next.sock");
+        try
+        {
+            foreach (Daemon router in routers)
+            {
+                Directory.CreateDirectory(Obstacle(router));
+                Posix.Signal(Assert.Single(router.TrafficProcesses), Posix.Kill);
+            }
+            await Wait.Until(
+                "the route is reported as not served",
+                async () => (await _c.CtlAsync("route", "why", RouterCluster.Host)).Output.Contains("shop.test is not served"));
+            Assert.Matches("(?s)[1-9] critical.*traffic.next.sock", await _c.OkAsync("cluster", "status"));
+        }
+        finally
+        {
+            Array.ForEach(routers, static router => Directory.Delete(Obstacle(router)));
+        }
+        await Task.WhenAll(routers.Select(router => RouterCluster.UntilServedAsync(_c, router)));
+        await Wait.Until("the problem is gone", async () => !(await _c.OkAsync("cluster", "status")).Contains("the traffic process"));
+    }
+
+    [Fact]
     public async Task Keeps_serving_while_the_daemon_cannot_start_because_of_a_mistyped_address()
     {
         string address = Router.Flag("--router-http");

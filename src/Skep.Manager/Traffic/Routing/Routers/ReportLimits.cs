@@ -18,6 +18,7 @@ internal static class ReportLimits
     {
         HttpAddress = Address(report.HttpAddress),
         HttpsAddress = Address(report.HttpsAddress),
+        IsDown = report.IsDown,
         Problems = { report.Problems.Take(MaxProblems).Select(static problem => Text(problem, MaxTextChars)) },
         FailingTasks =
         {

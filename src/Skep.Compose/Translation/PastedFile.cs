@@ -31,8 +31,7 @@ public static class PastedFile
             return new() { Problems = { new ComposeProblem { IsError = true, Message = message } } };
         }
         StackSource edited = request.Edited ?? new() { ComposeFiles = { FileName } };
-        Dictionary<string, byte[]> contents =
-            edited.Files.ToDictionary(static file => PathOf(file.Path), static file => file.Data.ToByteArray());
+        var contents = edited.Files.ToDictionary(static file => PathOf(file.Path), static file => file.Data.ToByteArray());
         contents[PathOf(edited.ComposeFiles[0])] = Encoding.UTF8.GetBytes(request.Text);
 
         // A pasted file may name its variables with env_file, too. They stay one file when it is edited.

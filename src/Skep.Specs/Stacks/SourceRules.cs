@@ -28,6 +28,10 @@ public static class SourceRules
             return $"the path {UserText.Quote(UserText.Short(invalid))} is too long, is not relative, or has . or .. or a "
                 + "backslash or control character";
         }
+        if (paths.FirstOrDefault(IsOfGit) is { } ofGit)
+        {
+            return $"{UserText.Short(ofGit)} could be part of a Git repository, whose settings run commands";
+        }
         if (paths.Count < source.Files.Count)
         {
             return "two files have the same path";
@@ -38,6 +42,10 @@ public static class SourceRules
         }
         return source.ComposeFiles.Count > 0 && source.ComposeFiles.All(paths.Contains) ? null : "a compose file is not among its files";
     }
+
+    // Git also takes any directory with a file HEAD for a repository. Some file systems ignore letter case.
+    private static bool IsOfGit(string path) => path.ToUpperInvariant().Split('/') is var parts
+        && (parts.Contains(".GIT") || parts[^1] == "HEAD");
 
     private static bool IsPlain(string path) => path.Length <= MaxPathChars
         && !path.Any(static c => char.IsControl(c) || c == '\\')

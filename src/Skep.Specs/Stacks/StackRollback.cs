@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs.Labels;
 using Skep.V1;
@@ -76,6 +77,9 @@ public static class StackRollback
         return stack;
     }
 
+    /// <summary>Whether it is a job that a deployment would run. A scheduled one is rolled back like a service.</summary>
+    public static bool IsLeftAlone(ServiceSpec spec) => spec.IsJob() && !SkepLabels.Requested(spec).IsScheduled;
+
     /// <summary>What a user must know before a rollback to a kept stack.</summary>
     public static IEnumerable<string> WarningsFor(StackSpec kept)
     {
@@ -93,9 +97,7 @@ public static class StackRollback
 
     private static string NameOf(StackService service) => service.Spec.Annotations.Name;
 
-    // A deployment never runs a scheduled job, so that is rolled back like a service.
-    private static IEnumerable<StackService> JobsOf(StackSpec stack) =>
-        stack.Services.Where(static service => service.Spec.IsJob() && !SkepLabels.Requested(service.Spec).IsScheduled);
+    private static IEnumerable<StackService> JobsOf(StackSpec stack) => stack.Services.Where(static service => IsLeftAlone(service.Spec));
 
     // A service that waited for a job waits for what that job waited for.
     private static List<StackDependency> WithoutJobs(StackService service, Dictionary<string, StackService> jobs)

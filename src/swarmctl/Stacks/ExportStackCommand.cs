@@ -39,6 +39,11 @@ internal static class ExportStackCommand
         string variables = VariablesPathOf(source);
         Write(directory, source, variables);
         WarnAboutDifferences(s, source);
+        if (response.ChangedJobs.Count > 0)
+        {
+            s.Around.Warn(
+                OneLine.Of($"deploying the export runs these jobs as its files describe them: {UserText.List(response.ChangedJobs)}"));
+        }
 
         string command = CommandFor(name, source, variables);
         if (s.Json)

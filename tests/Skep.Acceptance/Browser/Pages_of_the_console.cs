@@ -150,7 +150,11 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         await tab.Button("Plan").ClickAsync();
         await Expect(tab.Card("Plan for shop")).ToContainTextAsync("absent:2");
         await tab.Button("Deploy").ClickAsync();
+        await Expect(tab.Card("Deployment 2")).ToBeVisibleAsync();
+        await c.CreateAsync("shop_later", "exec sleep 1000", "--replicas", "0", "--label", "com.docker.stack.namespace=shop");
         await tab.Button("Roll back to 1").ClickAsync();
+        await tab.Button("Prune: also remove the services that were added since").ClickAsync();
+        await Expect(tab.Dialog).ToContainTextAsync("--prune");
         await Expect(tab.Dialog).ToContainTextAsync("data is not rolled back");
         await tab.IsAccessibleAsync();
         await tab.ConfirmAsync("Roll back");

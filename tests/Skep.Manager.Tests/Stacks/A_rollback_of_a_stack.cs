@@ -129,10 +129,12 @@ public sealed class A_rollback_of_a_stack
     public void Has_the_files_of_the_deployment_that_it_returns_to()
     {
         Deploy(Shop.Usual(), SourceOf("first"));
-        Deploy(Shop.Usual(web: "web:2"), SourceOf("second"));
+        Deploy(Shop.Usual(web: "web:2", migrate: "migrate:2"), SourceOf("second"));
+        Assert.Empty(Kept(0).ChangedJobs);
 
         RollBack(1);
 
+        Assert.Equal(["shop_migrate"], Kept(0).ChangedJobs);
         Assert.Equal((SourceOf("first"), SourceOf("second")), (Source(0), Source(2)));
     }
 
@@ -158,6 +160,8 @@ public sealed class A_rollback_of_a_stack
     [Theory]
     [InlineData("../outside")]
     [InlineData("/etc/passwd")]
+    [InlineData(".Git/config")]
+    [InlineData("bare/HEAD")]
     [InlineData("too large")]
     public void Works_without_files_that_cannot_be_kept(string path)
     {
@@ -213,8 +217,10 @@ public sealed class A_rollback_of_a_stack
         Files = { new StackSource.Types.File { Path = "compose.yaml", Data = ByteString.CopyFromUtf8(text) } },
     };
 
-    private StackSource Source(ulong number) =>
-        _c.Stacks.GetSource(new() { Name = Shop.Name, Number = number }, StackCluster.Call).Result.Source;
+    private StackSource Source(ulong number) => Kept(number).Source;
+
+    private GetStackSourceResponse Kept(ulong number) =>
+        _c.Stacks.GetSource(new() { Name = Shop.Name, Number = number }, StackCluster.Call).Result;
 
     private StackPlan Deploy(StackSpec stack, StackSource source) => Succeed(new() { Stack = stack, Source = source });
 

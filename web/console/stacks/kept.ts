@@ -4,7 +4,7 @@ import { decodeFile, encodeText, fromBase64, toBase64 } from "../api/bytes";
 import type { Draft } from "./review";
 
 /** The editor's first state. The first compose file is its text. */
-export function draftOf(name: string, { number = "", source = {}, images }: GetStackSourceResponse): Draft {
+export function draftOf(name: string, { number = "", source = {}, images, changed_jobs }: GetStackSourceResponse): Draft {
   const main = source.files?.find(({ path }) => path === source.compose_files?.[0]);
   return {
     name,
@@ -12,7 +12,7 @@ export function draftOf(name: string, { number = "", source = {}, images }: GetS
     variables: source.variables ?? "",
     profiles: source.profiles?.join(", ") ?? "",
     prune: false,
-    kept: { stack: name, number, source, images },
+    kept: { stack: name, number, source, images, changedJobs: changed_jobs },
   };
 }
 

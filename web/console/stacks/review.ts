@@ -22,7 +22,7 @@ export interface Draft extends Record<Source, string> {
   profiles: string;
   prune: boolean;
   /** The deployment whose files are being edited. */
-  kept?: { stack: string; number: string; source: StackSource; images?: Record<string, string> };
+  kept?: { stack: string; number: string; source: StackSource; images?: Record<string, string>; changedJobs?: string[] };
 }
 
 export interface Review {
@@ -71,7 +71,24 @@ export async function review(send: typeof call, draft: Draft): Promise<Review> {
   const { stack, unpinned } = await pinImages(send, translated, withNewImages(first));
   const plan = JSON.stringify(stack) === JSON.stringify(translated) ? first : await planOf(send, requestOf(stack, source, draft));
   const ofPlan = problemsOfPlan(plan, stack.locations, otherFiles);
-  return { draft, stack, source, plan, problems: sorted([...ofFile, ...unpinned, ...ofPlan, ...(await laterDeployment(send, draft))]) };
+  return {
+    draft,
+    stack,
+    source,
+    plan,
+    problems: sorted([...ofFile, ...unpinned, ...ofPlan, ...earlierJobs(draft, plan), ...(await laterDeployment(send, draft))]),
+  };
+}
+
+// After a rollback, the files have earlier migrations than those that have run.
+function earlierJobs({ kept }: Draft, { objects = [] }: StackPlan): Problem[] {
+  const message = "a rollback or a manual change has left this job different from the file, and deploying the file runs it";
+  return objects
+    .filter(
+      ({ kind, action, plan }) =>
+        kind === "service" && action && action !== "KEEP" && action !== "REMOVE" && kept?.changedJobs?.includes(plan?.name ?? ""),
+    )
+    .map(({ plan }) => ({ isError: false, message, subject: `service ${plan?.name ?? ""}`, source: "text" }));
 }
 
 // Someone else may have deployed the stack since its files were loaded.

@@ -114,9 +114,10 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         {
             Number = number,
             Source = kept.Source ?? throw Refusal.NotFound(
-                $"deployment {number} of stack {UserText.Short(request.Name)} has kept no files: they were too large, or its client "
-                + "did not send them. Deploy the stack with swarmctl 0.4 or later"),
+                $"deployment {number} of stack {UserText.Short(request.Name)} has kept no files: its plan has warned of that, or its "
+                + "client was older than swarmctl 0.4. Deploy the stack again"),
             BindsDirectories = kept.Stack.Directories.Any(static d => d.Kind == ProjectDirectory.Types.Kind.Bind),
+            ChangedJobs = { ChangedJobsOf(kept.Stack) },
             Images = { ClusterImagesOf(kept.Stack) },
         });
     }
@@ -170,6 +171,11 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         .Select(static s => (Name: s.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.Image, ""), s.Spec.Task?.Container?.Image))
         .Where(static image => image.Name.Length > 0 && ClusterImage.Is(image.Image)).DistinctBy(static image => image.Name)
         .ToDictionary(static image => image.Name, static image => image.Image!);
+
+    private IEnumerable<string> ChangedJobsOf(StackSpec stack) =>
+        new ResolvedStack(new() { Stack = stack }, new(stack.Name, StoredDeployments.Objects(store.CaptureLists()))).Services
+            .Where(static s => StackRollback.IsLeftAlone(s.Spec) && !Equals(s.Spec.Task?.Container, s.Stored?.Spec.Task?.Container))
+            .Select(static s => s.Name);
 
     private KeptDeployment FindKept(string stack, ulong number) =>
         store.Read(view => KeptDeployments.Find(view, stack, number)) ?? throw Refusal.NotFound(StackRollback.NotKept(stack, number));

@@ -63,6 +63,9 @@ public sealed class BuiltInClients
         }
     }
 
+    /// <summary>Notes that a task's container has been started, and so has all its addresses.</summary>
+    internal void NoteStart(object controller) => _clients.GetValueOrDefault(controller)?.HasStarted = true;
+
     internal void Remove(object controller)
     {
         if (_clients.TryRemove(controller, out Client? client))
@@ -77,7 +80,14 @@ public sealed class BuiltInClients
 
     private async Task<RelayClient?> ConfirmAsync(IPAddress address, CancellationToken ct)
     {
-        if (!_hints.TryGetValue(address, out Client? client))
+        Client? client;
+        lock (_hints)
+        {
+            // A scan replaces a client's hints in several steps.
+            client = _hints.GetValueOrDefault(address);
+        }
+
+        if (client is null)
         {
             return null;
         }
@@ -117,12 +127,15 @@ public sealed class BuiltInClients
             long scan = Interlocked.Increment(ref _scansStarted);
             foreach ((object controller, Client client) in _clients.Where(static c => !c.Value.IsKnown))
             {
+                // Until then, the container may still be replaced, or lack a network.
+                bool hadStarted = client.HasStarted;
                 var inspection = new Inspection(await InspectAsync(client, ct), EventCount: 0);
                 lock (_hints)
                 {
+                    Forget(client);
                     client.Addresses = _clients.ContainsKey(controller) ? AddressesOf(inspection.Container) : [];
                     client.ProcessId = (int)(inspection.Container?.State?.Pid ?? 0);
-                    client.IsKnown = client.Addresses.Length > 0 || inspection.HasEnded;
+                    client.IsKnown = (hadStarted && client.Addresses.Length > 0) || inspection is { HasEnded: true, WasStarted: true };
                     Array.ForEach(client.Addresses, address => _hints[address] = client);
                 }
             }
@@ -165,6 +178,8 @@ public sealed class BuiltInClients
         public SwarmTask Task => task;
 
         public IPAddress[] Addresses { get; set; } = [];
+
+        public bool HasStarted { get; set; }
 
         public bool IsKnown { get; set; }
 

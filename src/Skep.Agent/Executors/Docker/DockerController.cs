@@ -141,6 +141,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             inspection = await _watch.InspectAsync(ct);
         }
 
+        _services.BuiltInClients.NoteStart(this);
         if (inspection is { Container: { State.Running: true } running } && ContainerPorts.Missing(running, _task) is { } port)
         {
             await ShutdownAsync(ct);
@@ -184,6 +185,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
 
     public async Task WaitAsync(CancellationToken ct)
     {
+        _services.BuiltInClients.NoteStart(this);
         await (_run?.KillIfInterruptedAsync() ?? Task.CompletedTask);
         while (true)
         {

@@ -72,6 +72,26 @@ public sealed class Containers_that_use_built_in_services : IAsyncLifetime
         Assert.Empty((await _executor.BuiltInClients.ListAsync(Within())).Clients);
     }
 
+    [Theory]
+    [InlineData("""{"Status": "removing", "Running": false, "StartedAt": "0001-01-01T00:00:00Z"}""")]
+    [InlineData("""{"Status": "running", "Running": true}""")]
+    public async Task Are_found_whatever_a_scan_has_seen_before_their_start(string earlyState)
+    {
+        SwarmTask task = Using("streams");
+        IController controller = _executor.CreateController(task, new Given());
+        await controller.PrepareAsync(Within());
+        JsonNode container = _engine.Containers[ObjectNames.Of(task)];
+        (JsonNode state, JsonNode networks) = (container["State"]!.DeepClone(), container["NetworkSettings"]!.DeepClone());
+        container["State"] = JsonNode.Parse(earlyState);
+        container["NetworkSettings"] = JsonNode.Parse("""{"Networks": {"other": {"IPAddress": "10.0.2.5"} } }""");
+        await _executor.BuiltInClients.ListAsync(Within());
+        (container["State"], container["NetworkSettings"]) = (state, networks);
+
+        await controller.StartAsync(Within());
+
+        Assert.Equal(task.Id, await FindAsync());
+    }
+
     [Fact]
     public async Task Are_not_found_if_their_label_was_not_admitted()
     {

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Manager.Dispatch;
+using Skep.Manager.Dispatch.Feeds;
 using Skep.Manager.Dispatch.Sessions;
 using Skep.Manager.Tests.Support;
 using Skep.Store;
@@ -46,7 +47,11 @@ internal sealed class DispatchFixture : IAsyncDisposable
     public async Task StartAsync()
     {
         Dispatcher.Start();
+
+        // As it starts, this loop makes all open streams send at once. A test's streams must be opened after that.
+        using NodeFeed probe = Dispatcher.Feeds.Router.Open(Manager);
         Dispatcher.Feeds.Start();
+        await probe.WaitAsync(CancellationToken.None).Within("the feeds start");
         await Dispatcher.UntilRunningAsync(CancellationToken.None).Within("the dispatcher starts");
     }
 

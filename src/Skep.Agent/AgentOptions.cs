@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Net.Client;
+using Skep.Agent.Logs;
 using Skep.Agent.Session;
 using Skep.Identity.Files;
 using Skep.Networking;
@@ -61,6 +62,12 @@ public sealed class AgentOptions
 
     /// <summary>Called with all published ports in the endpoint table and their nodes, when they change.</summary>
     public Action<IReadOnlyList<EdgePort>>? OnPorts { get; init; }
+
+    /// <summary>How the logs of tasks are kept; null leaves them to their runtimes.</summary>
+    public LogRetention? LogRetention { get; init; }
+
+    /// <summary>Receives each line that is kept.</summary>
+    public LogExport? ExportLogs { get; init; }
 
     /// <summary>Randomizes back-off; seeded in tests.</summary>
     public Random Random { get; init; } = Random.Shared;

@@ -9,6 +9,7 @@ using Skep.Agent.Connections;
 using Skep.Agent.Displays;
 using Skep.Agent.Endpoints;
 using Skep.Agent.Executors;
+using Skep.Agent.Logs;
 using Skep.Agent.Metering;
 using Skep.Agent.Session;
 using Skep.Agent.Tasks;
@@ -124,9 +125,13 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
         await using NodeEndpoints endpoints = Endpoints;
         _description = await _describer.DescribeAsync(ct);
         using var displays = new TaskDisplays(Path.Combine(options.Directory, "displays"), options.Time, logger);
+        await using KeptLogs? logs = options.LogRetention is { } retention
+            ? new(Path.Combine(options.Directory, "logs"), retention, options.ExportLogs, options.Time, logger)
+            : null;
         await using var worker = new Worker(store, executor, _reports, displays, endpoints, () => _description, options.Time, logger)
         {
             Volumes = new(executor.Volumes, Sessions, options.Time, logger),
+            Logs = logs,
         };
         await using var connections = new ConnectionListener(worker, executor, Network, options.Directory, options.Time, logger);
         worker.Resume();

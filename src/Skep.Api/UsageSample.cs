@@ -3,10 +3,21 @@ using Skep.V1;
 namespace Skep.Api;
 
 /// <summary><see cref="UsageFigures"/> as a value to calculate with. NaN means that a metric was not measured.</summary>
-public readonly record struct UsageSample(double Cpu, double Memory, double Read, double Written, double Received, double Transmitted)
+public readonly record struct UsageSample(
+    double Cpu,
+    double Memory,
+    double Read,
+    double Written,
+    double Received,
+    double Transmitted,
+    double Requests = double.NaN,
+    double Errors = double.NaN)
 {
     /// <summary>The number of metrics.</summary>
-    public const int Count = 6;
+    public const int Count = 8;
+
+    /// <summary>The number of the first metrics, which nodes measure.</summary>
+    public const int CountOfNodes = 6;
 
     /// <summary>Nothing was measured.</summary>
     public static readonly UsageSample None = new(double.NaN, double.NaN, double.NaN, double.NaN, double.NaN, double.NaN);
@@ -23,6 +34,8 @@ public readonly record struct UsageSample(double Cpu, double Memory, double Read
         3 => Written,
         4 => Received,
         5 => Transmitted,
+        6 => Requests,
+        7 => Errors,
         _ => throw new ArgumentOutOfRangeException(nameof(index)),
     };
 
@@ -33,7 +46,9 @@ public readonly record struct UsageSample(double Cpu, double Memory, double Read
         Checked(m.HasDiskReadRate, m.DiskReadRate),
         Checked(m.HasDiskWriteRate, m.DiskWriteRate),
         Checked(m.HasNetworkReceiveRate, m.NetworkReceiveRate),
-        Checked(m.HasNetworkTransmitRate, m.NetworkTransmitRate));
+        Checked(m.HasNetworkTransmitRate, m.NetworkTransmitRate),
+        Checked(m.HasRequestRate, m.RequestRate),
+        Checked(m.HasErrorRate, m.ErrorRate));
 
     /// <summary>Whether a number can be the result of a measurement.</summary>
     public static bool IsPossible(double metric) => metric is >= 0 and <= Largest;
@@ -48,7 +63,9 @@ public readonly record struct UsageSample(double Cpu, double Memory, double Read
         Sum(Read, other.Read),
         Sum(Written, other.Written),
         Sum(Received, other.Received),
-        Sum(Transmitted, other.Transmitted));
+        Sum(Transmitted, other.Transmitted),
+        Sum(Requests, other.Requests),
+        Sum(Errors, other.Errors));
 
     /// <summary>Creates a message; null if nothing was measured.</summary>
     public UsageFigures? ToMessage()
@@ -64,6 +81,8 @@ public readonly record struct UsageSample(double Cpu, double Memory, double Read
         Set(Written, static (m, metric) => m.DiskWriteRate = metric);
         Set(Received, static (m, metric) => m.NetworkReceiveRate = metric);
         Set(Transmitted, static (m, metric) => m.NetworkTransmitRate = metric);
+        Set(Requests, static (m, metric) => m.RequestRate = metric);
+        Set(Errors, static (m, metric) => m.ErrorRate = metric);
         return message;
 
         void Set(double metric, Action<UsageFigures, double> set)

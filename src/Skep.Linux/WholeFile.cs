@@ -16,7 +16,15 @@ public static class WholeFile
 
     /// <summary>Creates the file at <paramref name="path"/>, or replaces it.</summary>
     /// <exception cref="IOException">The disk is full or has failed; an existing file is unchanged.</exception>
-    public static void Write(string path, ReadOnlySpan<byte> content, UnixFileMode mode = Secret)
+    public static void Write(string path, ReadOnlySpan<byte> content, UnixFileMode mode = Secret) =>
+        Replace(path, content, static (file, bytes) => file.Write(bytes), mode);
+
+    /// <summary>The same for content that is too large to be held in memory.</summary>
+    /// <param name="write">Leaves the stream open.</param>
+    public static void Write(string path, Action<Stream> write) => Replace(path, write, static (file, writeTo) => writeTo(file), Secret);
+
+    private static void Replace<T>(string path, T content, Action<Stream, T> write, UnixFileMode mode)
+        where T : allows ref struct
     {
         string directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
         string beside = Path.Combine(directory, "." + Path.GetFileName(path) + ".new");
@@ -35,7 +43,7 @@ public static class WholeFile
             };
             using (var file = new FileStream(beside, options))
             {
-                file.Write(content);
+                write(file, content);
                 File.SetUnixFileMode(file.SafeFileHandle, mode);
                 file.Flush(flushToDisk: true);
             }

@@ -21,6 +21,9 @@ public sealed class ManagerHostParts
     /// <summary>Where this manager keeps the incidents that it cannot store.</summary>
     public required string IncidentFile { get; init; }
 
+    /// <summary>Where this manager keeps the history of usage.</summary>
+    public required string UsageFile { get; init; }
+
     /// <summary>The Raft groups of the built-in services, whose members must be the same as the managers.</summary>
     public required ServiceGroups Groups { get; init; }
 

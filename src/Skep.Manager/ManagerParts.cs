@@ -21,7 +21,7 @@ public sealed class ManagerParts : IAsyncDisposable
     {
         _manager = new(durable.Store, durable.Members, identity, time, logs);
         var tasks = new TasksArea(_manager, host.Fleet);
-        Nodes = new(_manager, host.Keys, host.Transport);
+        Nodes = new(_manager, host.Keys, host.Transport, host.UsageFile);
         Quorum = new(_manager, Nodes, host.Groups, host.Transport.Reach);
         Storage = new(_manager, tasks, Nodes, Quorum, host.Records, host.ImageDirectory, StoredDeployments.PendingSpecs);
         Traffic = new(_manager, Nodes);

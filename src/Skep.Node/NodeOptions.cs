@@ -92,6 +92,11 @@ public sealed record NodeOptions
     /// <summary>The URL to which metrics are sent by OTLP; null sends none.</summary>
     public Uri? OtlpEndpoint { get; init; }
 
+    /// <summary>Whether the logs of tasks are sent to that collector too.</summary>
+    public bool ExportsLogs { get; init; }
+
+    public Agent.Logs.LogRetention LogRetention { get; init; } = Agent.Logs.LogRetention.Default;
+
     /// <summary>Where metrics are served, host:port; null serves none.</summary>
     public string? MetricsAddress { get; init; }
 

@@ -39,8 +39,8 @@ public static class TaskCounting
             }
         }
         counts.Nodes = (ulong)nodes.Count;
-        counts.DesiredTasks =
-            (ulong?)inRun?.Count ?? spec.Replicated?.Replicas ?? spec.ReplicatedJob?.MaxConcurrent ?? (ulong)unfinished.Count;
+        counts.DesiredTasks = spec.IsStopped() ? 0
+            : (ulong?)inRun?.Count ?? spec.Replicated?.Replicas ?? spec.ReplicatedJob?.MaxConcurrent ?? (ulong)unfinished.Count;
         return counts;
     }
 }

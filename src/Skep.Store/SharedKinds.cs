@@ -31,6 +31,13 @@ public static class SharedKinds
     /// <summary>The latest deployment of each stack, by <see cref="KeyOfStack"/>.</summary>
     public static StoredKind<StoredDeployment> Deployments { get; } = new("skep.deployment.v1", StoredDeployment.Parser);
 
+    /// <summary>The owner, volumes and grants of each stack that has any, by <see cref="KeyOfStack"/>.</summary>
+    public static StoredKind<StackAccess> StackAccess { get; } = new("skep.stack-access.v1", V1.StackAccess.Parser);
+
+    /// <summary>The entry of a stack in <see cref="StackAccess"/>, or an empty one.</summary>
+    public static StackAccess AccessOf(IStoreView view, string stack) =>
+        StackAccess.Find(view, KeyOfStack(stack)) ?? new() { Name = stack };
+
     /// <summary>The key of a name in <see cref="ImageNames"/>.</summary>
     public static string KeyOfImageName(string name) => HashOf(name);
 

@@ -2,10 +2,11 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.Reflection;
 using Microsoft.Extensions.Logging;
-using Skep.Linux;
 using Skep.CommandLine;
+using Skep.Linux;
 using Skep.Networking.Model;
 using Skep.Node;
+using Skep.Node.Agents;
 using Skep.Node.Metrics;
 using Swarmd.Install;
 using static Swarmd.DaemonFlags;
@@ -180,12 +181,23 @@ internal static class DaemonCommand
         AllowHostAccess = parsed.GetValue(AllowHostAccess) ?? [],
         MetricsAddress = parsed.GetValue(ListenMetrics),
         OtlpEndpoint = parsed.GetValue(OtlpEndpoint) is { } url ? OtlpExport.ParseEndpoint(url) : null,
+        ExportsLogs = ExportsLogs(parsed),
+        LogRetention = LogFlags.Parse(parsed.GetValue(TaskLogRetention), parsed.GetValue(TaskLogSize)),
         DataPlaneSocket = parsed.GetValue(DataPlaneSocket),
         DataPlaneAddresses = parsed.GetValue(DataPlaneAddress) ?? [],
         DataPlaneMode = parsed.GetValue(DataPlaneMode),
         IgnoredChecks = parsed.GetValue(IgnoreCheck) ?? [],
         ServiceFlags = parsed,
     };
+
+    private static bool ExportsLogs(ParseResult parsed)
+    {
+        bool isPossible =
+            parsed.GetValue(OtlpEndpoint) is not null && LogFlags.Parse(parsed.GetValue(TaskLogRetention), null).Age > TimeSpan.Zero;
+        return parsed.GetValue(OtlpLogs) && !isPossible
+            ? throw new NodeStartException($"{OtlpLogs.Name} needs {OtlpEndpoint.Name}, and a {TaskLogRetention.Name} above 0")
+            : parsed.GetValue(OtlpLogs);
+    }
 
     private static string? FullPath(string? path) => path is null ? null : Path.GetFullPath(path);
 

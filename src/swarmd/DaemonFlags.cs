@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Skep.CommandLine;
 using Skep.Node;
+using Skep.Node.Agents;
 using Skep.Node.Services;
 using static Skep.Node.Flag;
 
@@ -74,6 +75,12 @@ internal static class DaemonFlags
     public static readonly Option<string> OtlpEndpoint = Text(
         "--otlp-endpoint", "Send metrics to this OpenTelemetry collector by OTLP over HTTP, such as http://127.0.0.1:4318");
 
+    public static readonly Option<string> TaskLogRetention = Text(
+        LogFlags.Age, "How long this node keeps the logs of its tasks: up to 30d, or 0 to delete them with their tasks (default 7d)");
+    public static readonly Option<string> TaskLogSize = Text(
+        LogFlags.Size, "How much space those logs may take, such as 20g (default 5 % of the state directory's disk, at most 10g)");
+    public static readonly Option<bool> OtlpLogs = Switch(LogFlags.Export, "Also send those logs to the collector of --otlp-endpoint");
+
     public static readonly Option<bool> ForceNewCluster = Switch(
         "--force-new-cluster",
         "Force the creation of a new cluster from data directory: this manager becomes the only one, and the others are removed");
@@ -120,6 +127,7 @@ internal static class DaemonFlags
         ("Runtime", [EngineAddr, AllowRootTasks, AllowHostAccess, GenericNodeResources, DataPlaneSocket]),
         .. NodeServices.FlagGroups,
         ("Metrics", [ListenMetrics, OtlpEndpoint]),
+        ("Logs of Tasks", [TaskLogRetention, TaskLogSize, OtlpLogs]),
         ("Recovery", [ForceNewCluster, Restore, RestorePassphraseFile, RestoreAsNew]),
         ("SwarmKit Compatibility", [ElectionTick, HeartbeatTick, ExternalCa, ListenDebug]),
     ];

@@ -99,7 +99,7 @@ internal static class UsageBench
             return CpuMs(() =>
             {
                 reports.ForEach(r => kept.Latest.Take(r.Node, r.Report));
-                kept.Sample();
+                kept.TakeSample();
             });
         }
 

@@ -14,6 +14,7 @@ internal static class AuditText
     public const string ListScript = """cd "$1" && find . -mindepth 1 -maxdepth 1 -exec stat -c '%A %s %Y %n/' {} +""";
 
     private const int MaxNamedRouters = 20;
+    private const int MaxNamedGrants = 50;
 
     /// <summary>Removes what an error quotes from the request, such as a malformed environment variable.</summary>
     public static string Redact(string error) => (error.IndexOf('"'), error.LastIndexOf('"')) switch
@@ -54,6 +55,9 @@ internal static class AuditText
             DeployStackRequest r => ("", UserText.Short(r.Stack?.Name ?? "")),
             RemoveStackRequest r => ("", UserText.Short(r.Name)),
             GetStackSourceRequest r => ("", UserText.Short(r.Name)),
+            GetStackRequest r => ("", UserText.Short(r.Name)),
+            StopStackRequest r => ("", UserText.Short(r.Name)),
+            GrantStackRequest r => ("", UserText.Short(r.Name)),
             PushImageRequest r => ("", UserText.Short(r.Name)),
             RemoveImageRequest r => ("", UserText.Short(r.Name)),
             UpdateNodeRequest r => Stored<Node>(r.NodeId),
@@ -121,6 +125,8 @@ internal static class AuditText
         DeployStackRequest { Stack: { } stack } r => $"{UserText.Count(stack.Services.Count, "service")}, "
             + $"{UserText.Count(stack.Networks.Count, "network")}, {UserText.Count(stack.Secrets.Count, "secret")}, "
             + $"{UserText.Count(stack.Configs.Count, "config")}{(r.Prune ? "; prunes" : "")}",
+        GrantStackRequest r => Describe(r),
+        StopStackRequest { Force: true } => "forced",
         PushImageRequest r => r.Digest[..Math.Min(r.Digest.Length, "sha256:".Length + 64)],
         RebalanceServiceRequest { DryRun: true } => "dry run",
         RunJobRequest { Replace: true } => "replaces a run in progress",
@@ -147,6 +153,17 @@ internal static class AuditText
         RoutingSettings r => Describe(r, view),
         _ => "",
     };
+
+    // The options of a driver may have a password.
+    private static string Describe(GrantStackRequest request)
+    {
+        IEnumerable<string> owner = request.Owner.Length > 0 ? [$"owner {UserText.Short(request.Owner)}"] : [];
+        IEnumerable<string> all = request.RevokeAll ? ["revokes all"] : [];
+        return string.Join(", ", owner.Concat(all).Concat(Listed("grants", request.Add)).Concat(Listed("revokes", request.Revoke)));
+
+        static IEnumerable<string> Listed(string verb, IEnumerable<string> grants) =>
+            grants.Take(MaxNamedGrants).Select(grant => $"{verb} {UserText.Short(grant.Split(',')[0])}");
+    }
 
     // Who gets private keys, and which authority issues them, is recorded in full.
     private static string Describe(RoutingSettings settings, IStoreView view)

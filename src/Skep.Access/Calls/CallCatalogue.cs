@@ -63,7 +63,8 @@ public static class CallCatalogue
             ("UpdateService", Write(Checked<UpdateServiceRequest>(Reach, ServiceChecks.Update))),
             ("RemoveService", Write(On<Service, RemoveServiceRequest>(Operate, static r => r.ServiceId))),
             ("GetTask", Read(On<SwarmTask, GetTaskRequest>(View, static r => r.TaskId))),
-            ("ListTasks", Read(Filtered<SwarmTask, ListTasksResponse>(static r => r.Tasks))),
+            ("ListTasks", Read(Somewhere(View).Keeping<ListTasksResponse, SwarmTask>(
+                static r => r.Tasks, static (caller, task) => caller.Sees(task) || caller.SeesLeftover(task)))),
             ("RemoveTask", Write(On<SwarmTask, RemoveTaskRequest>(Operate, static r => r.TaskId)))),
         .. Own(
             nameof(Why), static () => Why.Descriptor,
@@ -92,6 +93,9 @@ public static class CallCatalogue
             nameof(Logs), static () => Logs.Descriptor,
             ("SubscribeLogs", AtLeader(Checked<SubscribeLogsRequest>(View.Name, RequestChecks.Logs)))),
         .. Own(
+            nameof(TaskLogs), static () => TaskLogs.Descriptor,
+            ("Search", AtLeader(Narrowed<SearchLogsRequest>(static r => r.AnyLabel)) with { HasOwnConnection = true })),
+        .. Own(
             nameof(TaskConnections), static () => TaskConnections.Descriptor,
             ("Exec Copy", Piped(Write(Checked<ClientFrame>(Shell.Name, RequestChecks.Shell)))),
             ("Forward", Piped(Write(Everywhere(Shell)))), // the ports of a process task are those of its machine
@@ -108,9 +112,12 @@ public static class CallCatalogue
             nameof(Stacks), static () => Stacks.Descriptor,
             ("Plan", AtLeader(Checked<DeployStackRequest>(Reach, StackChecks.Plan))),
             ("Deploy", Write(Checked<DeployStackRequest>(Reach, StackChecks.Deploy))),
-            ("Get History", Read(Narrowed<GetStackRequest>(static r => r.AnyLabel))),
+            ("Get History GetAccess", Read(Narrowed<GetStackRequest>(static r => r.AnyLabel))),
             ("GetSource", Write(Checked<GetStackSourceRequest>(
                 "the operator role and the secrets permission for all its services and secrets", StackChecks.GetSource))),
+            ("Stop", Write(Checked<StopStackRequest>(Operate.Name, StackChecks.Stop))),
+            ("Start", Write(Checked<GetStackRequest>(Operate.Name, StackChecks.Start))),
+            ("Grant", Write(Everywhere(Administer))),
             ("FindDirectories", AtLeader(Everywhere(Administer))),
             ("List", Read(Narrowed<ListStacksRequest>(static r => r.AnyLabel))),
             ("Remove", Write(Checked<RemoveStackRequest>("the permissions to remove each of its objects", StackChecks.Remove)))),
@@ -196,7 +203,9 @@ public static class CallCatalogue
             ("Show", Read(Everywhere(View))), ("Update", Write(Everywhere(Administer)))),
         .. Own(
             nameof(Volumes), static () => Volumes.Descriptor,
-            ("List Inspect", Read(Everywhere(View))), ("Release Remove", Write(Everywhere(Operate))), ("Report", OfNodes)),
+            ("List Inspect", Read(Everywhere(View))), ("Release", Write(Everywhere(Operate))), ("Report", OfNodes),
+            ("Remove", Write(Checked<RemoveLocalVolumeRequest>(
+                "the operator role for the whole cluster, or for the stack that owns it", StackChecks.RemoveVolume)))),
         .. Own(
             nameof(VolumeOperations), static () => VolumeOperations.Descriptor,
             ("Get List ListSchedules", AtLeader(Everywhere(View))), ("Move Evacuate Cancel", Write(Everywhere(Operate))),

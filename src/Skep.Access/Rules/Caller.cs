@@ -10,6 +10,15 @@ namespace Skep.Access.Rules;
 /// <summary>An authenticated user, and the cluster's objects at the time of a call. It is valid during one read.</summary>
 internal sealed record Caller(Person Person, LoginSession Session, IStoreView View)
 {
+    /// <summary>Set while a deployment is checked.</summary>
+    public CheckedDeployment? Deployment { get; init; }
+
+    /// <summary>Returns what begins an error about a field of the object that is checked, such as its file and line.</summary>
+    public Func<string, string> Locate { get; init; } = static _ => "";
+
+    /// <summary>The labels of the user's operator roles; an empty one stands for the whole cluster.</summary>
+    public IEnumerable<string> OperatedLabels => Person.Grants.Where(Permission.Operate.IsIn).Select(static grant => grant.Label);
+
     /// <summary>The objects that can belong to a stack.</summary>
     public IEnumerable<IStoreObject> StackableObjects =>
         [.. View.List<Service>(), .. View.List<Network>(), .. View.List<Secret>(), .. View.List<Config>()];
@@ -22,6 +31,15 @@ internal sealed record Caller(Person Person, LoginSession Session, IStoreView Vi
     public bool Has(Permission permission, Annotations? target = null) => Person.Grants.Any(g => permission.IsIn(g) && Covers(g, target));
 
     public bool Sees(IStoreObject? stored) => Has(Permission.View, ObjectAnnotations.Of(stored, View));
+
+    /// <summary>Whether a task of a removed service was created with the user's label. Its team waits for it to stop.</summary>
+    public bool SeesLeftover(SwarmTask task) => View.Get<Service>(task.ServiceId) is null && Has(Permission.View, task.ServiceAnnotations);
+
+    /// <summary>Whether the user has the operator role for a whole stack.</summary>
+    public bool Operates(StackAccess stack) => Has(Permission.Operate) || (OperatedLabels.Any() && stack.Covers([.. OperatedLabels]));
+
+    /// <summary>The same caller, whose errors are about one field.</summary>
+    public Caller At(string field) => this with { Locate = _ => Locate(field) };
 
     /// <summary>Requires a permission for the whole cluster.</summary>
     public void RequireEverywhere(Permission permission, string what = "this")
@@ -61,8 +79,8 @@ internal sealed record Caller(Person Person, LoginSession Session, IStoreView Vi
         }
     }
 
-    private static bool Covers(Grant grant, Annotations? target) => grant.Label.Length == 0 || new LabelScope([grant.Label]).Allows(target);
+    public Grpc.Core.RpcException Lacks(string what, string needed, string? remedy = null) => Refusal.Denied(
+        $"{Locate("")}{what} needs {needed}; {Person.Name} has: {GrantText.Of(Person)}{(remedy is null ? "" : $". {remedy}")}");
 
-    private Grpc.Core.RpcException Lacks(string what, string needed, string? remedy = null) =>
-        Refusal.Denied($"{what} needs {needed}; {Person.Name} has: {GrantText.Of(Person)}{(remedy is null ? "" : $". {remedy}")}");
+    private static bool Covers(Grant grant, Annotations? target) => grant.Label.Length == 0 || new LabelScope([grant.Label]).Allows(target);
 }

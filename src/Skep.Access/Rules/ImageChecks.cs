@@ -1,5 +1,6 @@
 using Google.Protobuf.Collections;
 using Skep.Specs;
+using Skep.Specs.Stacks;
 using Skep.Store;
 using Skep.V1;
 
@@ -21,6 +22,16 @@ internal static class ImageChecks
 
     public static void Resolve(Caller caller, ResolveImageRequest request)
     {
+        // A deployment will add the label of the stack's owner.
+        if (request.Labels.GetValueOrDefault(StackLabels.Namespace) is { } name)
+        {
+            StackAccess stack = SharedKinds.AccessOf(caller.View, name);
+            if (stack.Owner.Length == 0 && !caller.Operates(stack))
+            {
+                stack.Owner = StackOwners.TeamOf(caller.OperatedLabels, [new() { Labels = { request.Labels } }]) ?? "";
+            }
+            stack.AddOwnerTo(request.Labels);
+        }
         caller.Require(Permission.Operate, new() { Labels = { request.Labels } }, "resolving an image for a service");
         Use(caller, request.Image, request.Labels);
     }

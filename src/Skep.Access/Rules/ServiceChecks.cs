@@ -1,9 +1,9 @@
 using Docker.Swarmkit.V1;
-using Google.Protobuf;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Labels;
+using Skep.Specs.Stacks;
 using Skep.V1;
 
 namespace Skep.Access.Rules;
@@ -14,15 +14,13 @@ namespace Skep.Access.Rules;
 /// </summary>
 internal static class ServiceChecks
 {
-    private const string PrivilegedUlimit = "the ulimit rtprio, rttime, nice or memlock";
-
     public static void Create(Caller caller, CreateServiceRequest request)
     {
         // Here and not only at admission, because the leader may be a release that does not know the label.
         EngineApiMounts.Restrict(request.Spec);
         caller.Require(Permission.Operate, request.Spec?.Annotations, "a new service");
         StackNameChecks.CheckLabel(caller, Permission.Operate, request.Spec?.Annotations);
-        CheckLabels(caller, SkepLabels.GrantedBy(request.Spec));
+        CheckLabels(caller, request.Spec ?? new(), SkepLabels.GrantedBy(request.Spec));
         CheckReach(caller, request.Spec ?? new());
         RouteChecks.Check(caller, request.Spec ?? new(), null);
     }
@@ -45,12 +43,25 @@ internal static class ServiceChecks
     {
         caller.Require(Permission.Operate, wanted.Annotations, "the changed service");
         StackNameChecks.CheckMove(caller, wanted.Annotations, stored.Spec.Annotations);
-        CheckLabels(caller, SkepLabels.GrantedBy(wanted, stored));
+        CheckLabels(caller, wanted, SkepLabels.GrantedBy(wanted, stored));
         RouteChecks.Check(caller, wanted, stored);
-        if (!ProgramOf(wanted).Equals(ProgramOf(stored.Spec)))
+        if (ChangesProgram(wanted, stored.Spec))
         {
             CheckReach(caller, wanted);
         }
+    }
+
+    /// <summary>Whether an update does more than to scale, restart or stop a service.</summary>
+    public static bool ChangesProgram(ServiceSpec wanted, ServiceSpec stored) => !ProgramOf(wanted).Equals(ProgramOf(stored));
+
+    /// <summary>The grants that a spec's stack lacks for the caller.</summary>
+    public static IEnumerable<string> FindMissingGrants(Caller caller, ServiceSpec spec)
+    {
+        var rights = new StackRights(caller, spec);
+        IEnumerable<RestrictedOption> options = RestrictedOptions.OfHost(spec.Task ?? new())
+            .Concat(OptionsOfLabels(spec, SkepLabels.GrantedBy(spec), rights)).Concat(OptionsOfData(spec, rights));
+        return options.Where(option => !caller.Has(option.Permission)).Select(static option => option.Grant).OfType<string>()
+            .Where(grant => !rights.IsGranted(grant) && StackGrants.WhyInvalid(grant) is null);
     }
 
     /// <summary>A plan needs the permissions of the calls that would carry it out.</summary>
@@ -111,7 +122,7 @@ internal static class ServiceChecks
     }
 
     // A label that is already in effect needs its permission only if the program changes, and a share not even then.
-    private static void CheckLabels(Caller caller, IEnumerable<(ServiceLabel Label, string Value)> labels)
+    private static void CheckLabels(Caller caller, ServiceSpec spec, IEnumerable<(ServiceLabel Label, string Value)> labels)
     {
         foreach ((ServiceLabel label, string value) in labels)
         {
@@ -127,17 +138,47 @@ internal static class ServiceChecks
             {
                 CheckNetworkOwner(caller, value);
             }
-            else if (label.Permission != LabelPermission.None)
+        }
+        var rights = new StackRights(caller, spec);
+        OptionsOfLabels(spec, labels, rights).ToList().ForEach(rights.Require);
+    }
+
+    // A stack's operators decide whether its volumes are caches.
+    private static IEnumerable<RestrictedOption> OptionsOfLabels(
+        ServiceSpec spec, IEnumerable<(ServiceLabel Label, string Value)> labels, StackRights rights) => labels
+        .Where(granted => StackGrants.IsGrantable(granted.Label) && !(granted.Label == SkepLabels.Volumes && rights.IsOperator))
+        .SelectMany(granted => RestrictedOptions.OfLabel(granted.Label, granted.Value, spec));
+
+    private static IEnumerable<RestrictedOption> OptionsOfData(ServiceSpec spec, StackRights rights)
+    {
+        foreach ((int index, Mount mount) in (spec.Task?.Container?.Mounts ?? []).Index())
+        {
+            if (!rights.Owns(mount) && RestrictedOptions.OfVolume(mount, index) is { } volume)
             {
-                Permission needed = label.Permission switch
-                {
-                    LabelPermission.ClusterViewer => Permission.View,
-                    LabelPermission.ClusterOperator => Permission.Operate,
-                    _ => Permission.Administer,
-                };
-                caller.RequireEverywhere(needed, $"the label {label.Name}");
+                yield return volume;
             }
         }
+        if (spec.Task?.LogDriver is { } driver && !(rights.IsOperator && RestrictedOptions.IsLocalLog(driver)))
+        {
+            yield return RestrictedOptions.OfLogDriver(driver);
+        }
+    }
+
+    // The error names a network only to those who know its name.
+    private static void CheckNetwork(Caller caller, StackRights rights, string id)
+    {
+        NetworkSpec? network = caller.View.Get<Network>(id)?.Spec;
+        string? grant = network is null ? null : $"{StackGrants.Network}={network.Annotations?.Name}";
+        if (rights.IsGranted(grant))
+        {
+            return;
+        }
+        if (!caller.Has(Permission.Operate, network?.Annotations))
+        {
+            string needed = $"{Permission.Operate.Name} for one of its labels, or for the whole cluster";
+            throw rights.Refuse($"joining network {id}", needed, "task.networks", caller.Deployment is null ? null : grant);
+        }
+        RequestChecks.RequireOverlay(caller, network);
     }
 
     // A task in its network namespace has its addresses, and sees its traffic. Admission refuses a service that does not exist, unless
@@ -178,14 +219,15 @@ internal static class ServiceChecks
     {
         ServiceSpec program = spec.Clone();
         program.ClearMode();
+        program.Annotations?.Labels.Remove(SkepLabels.Stopped.Name);
         (program.Update, program.Rollback) = (null, null);
         if (program.Task is { } task)
         {
             (task.Resources, task.Restart, task.ForceUpdate) = (null, null, 0);
 
             // What a task reaches of its machine depends on which machine that is. Built-in services' ACLs see that machine's address.
-            bool dependsOnNode = HostAccess(task) is not null || HasNamedVolume(task)
-                || SkepLabels.Requested(spec) is { Used.Count: > 0 } or { HostAccess: not Specs.Labels.HostAccess.None };
+            bool dependsOnNode = RestrictedOptions.OfHost(task).Any() || HasNamedVolume(task)
+                || SkepLabels.Requested(spec) is { Used.Count: > 0 } or { HostAccess: not HostAccess.None };
             task.Placement = dependsOnNode ? task.Placement : null;
         }
         return program;
@@ -196,16 +238,11 @@ internal static class ServiceChecks
         TaskSpec task = spec.Task ?? new();
         ContainerSpec container = task.Container ?? new();
         ProcessSpec process = ProcessRuntime.Of(task) ?? new();
-        if (HostAccess(task) is { } access)
-        {
-            caller.RequireEverywhere(Permission.Administer, $"a service with {access}");
-        }
-        CheckLabels(caller, SkepLabels.GrantedBy(spec).Where(static l => l.Label.Permission != LabelPermission.Share));
-        ImageChecks.Use(caller, container.Image, spec.Annotations?.Labels);
-        if (HasNamedVolume(task) || task.LogDriver is not null)
-        {
-            caller.RequireEverywhere(Permission.Operate, "a service with a named volume or a log driver");
-        }
+        var rights = new StackRights(caller, spec);
+        RestrictedOptions.OfHost(task).ToList().ForEach(rights.Require);
+        CheckLabels(caller, spec, SkepLabels.GrantedBy(spec).Where(static l => l.Label.Permission != LabelPermission.Share));
+        ImageChecks.Use(caller.At("task.container.image"), container.Image, spec.Annotations?.Labels);
+        OptionsOfData(spec, rights).ToList().ForEach(rights.Require);
         foreach (string id in container.Secrets.Concat(process.Secrets).Select(static s => s.SecretId).Concat(Ids(ResourceType.Secret)))
         {
             caller.Require<Secret>(Permission.Secrets, id, $"using secret {id}");
@@ -218,8 +255,7 @@ internal static class ServiceChecks
         foreach (string id in task.Networks.Concat(spec.Networks).Select(static n => n.Target))
 #pragma warning restore CS0612
         {
-            caller.Require<Network>(Permission.Operate, id, $"joining network {id}");
-            RequestChecks.RequireOverlay(caller, caller.View.Get<Network>(id)?.Spec);
+            CheckNetwork(caller, rights, id);
         }
 
         IEnumerable<string> Ids(ResourceType type) =>
@@ -228,27 +264,4 @@ internal static class ServiceChecks
 
     private static bool HasNamedVolume(TaskSpec task) =>
         task.Container?.Mounts.Any(static m => m is { Type: Mount.Types.Type.Volume, Source.Length: > 0 }) == true;
-
-    private static bool IsOfHost(Mount mount) => !EngineApiMounts.BindsPlaceholder(mount)
-        && (mount.Type is not (Mount.Types.Type.Volume or Mount.Types.Type.Tmpfs) || mount.VolumeOptions?.DriverConfig is not null);
-
-    // These let a task starve its node of CPU time or memory. A limit of 0 grants nothing.
-    private static bool IsPrivileged(ContainerSpec.Types.Ulimit ulimit) =>
-        ulimit.Name.ToLowerInvariant() is "rtprio" or "rttime" or "nice" or "memlock" && ulimit is not { Soft: 0, Hard: 0 };
-
-    // These give a task control of its machine. On a manager it could reach the control socket, and so gain all permissions.
-    private static string? HostAccess(TaskSpec task) => (task.Container ?? (IMessage?)ProcessRuntime.Of(task)) switch
-    {
-        ContainerSpec container when container.Mounts.Any(IsOfHost) => "a host mount",
-        ProcessSpec process when process.Mounts.Any(IsOfHost) => "a host mount",
-        ContainerSpec { CapabilityAdd.Count: > 0 } or ProcessSpec { CapabilityAdd.Count: > 0 } => "added capabilities",
-        ContainerSpec { OomScoreAdj: < 0 } or ProcessSpec { OomScoreAdj: < 0 } => "a negative OOM score",
-        ContainerSpec container when container.Ulimits.Any(IsPrivileged) => PrivilegedUlimit,
-        ProcessSpec process when process.Ulimits.Any(IsPrivileged) => PrivilegedUlimit,
-        ContainerSpec { Privileges: not (null or { CredentialSpec: null, SelinuxContext: null, Seccomp: null, Apparmor: null }) } =>
-            "security options",
-        ProcessSpec { User.Length: > 0 } or ProcessSpec { Groups.Count: > 0 } => "a host user or group",
-        null when task.RuntimeCase != TaskSpec.RuntimeOneofCase.None => "another runtime",
-        _ => null,
-    };
 }

@@ -42,6 +42,26 @@ internal static class StackChecks
         request.Fingerprint = StackObjects.FingerprintOf(members);
     }
 
+    public static void Stop(Caller caller, StopStackRequest request) => Narrow(caller, request.AnyLabel);
+
+    public static void Start(Caller caller, GetStackRequest request) => Narrow(caller, request.AnyLabel);
+
+    // Its operators can mount it, and so erase it anyway. A copy that is forgotten would pass for new data.
+    public static void RemoveVolume(Caller caller, RemoveLocalVolumeRequest request)
+    {
+        IEnumerable<string> stacks = NamedVolumes.IsValid(request.Name) ? OwnedVolumes.PossibleOwnersOf(request.Name) : [];
+        StackAccess? own = stacks.Select(name => SharedKinds.AccessOf(caller.View, name))
+            .FirstOrDefault(stack => stack.Owns(request.Name) && caller.Operates(stack));
+        if (own is null || request.Force)
+        {
+            caller.RequireEverywhere(Permission.Operate);
+        }
+        else if (own.CheckedVolumes.Contains(request.Name) && caller.RequireSomewhere(Permission.Operate).Length > 0)
+        {
+            request.Owner = OwnedVolumes.MarkOf(own);
+        }
+    }
+
     // The files hold the data of secrets and the variables of all services, also of those whose profile is not active.
     public static void GetSource(Caller caller, GetStackSourceRequest request)
     {
@@ -117,15 +137,19 @@ internal static class StackChecks
             caller.RequireEverywhere(Permission.Administer, "binding or copying a project's directory");
         }
         var cluster = new StackObjects(request.Stack.Name, caller.StackableObjects);
+        StackAccess access = Claim(caller, request, cluster);
         foreach (ServiceSpec? spec in request.Stack.Services.Select(static s => s.Spec))
         {
             Service? stored = caller.View.ByName<Service>(spec?.Annotations?.Name ?? "");
             ServiceChecks.RestoreHidden(stored is not null && cluster.Owns(stored) ? stored : null, spec);
         }
         var stack = new ResolvedStack(request, cluster);
+        IEnumerable<ResolvedService> changed =
+            stack.Services.Where(static s => s.Stored is null || ServiceChecks.ChangesProgram(s.Spec, s.Stored.Spec));
+        caller = caller with { Deployment = new(access, [.. changed.Select(static s => s.Spec)]) };
         foreach (ResolvedObject declared in stack.Objects)
         {
-            CheckObject(caller, declared);
+            CheckObject(Within(StackObjects.KindOf(declared.Declared), StackObjects.NameOf(declared.Declared)), declared);
         }
 
         // A user who may create an object may also use it, so only references to stored objects are left to check.
@@ -136,23 +160,58 @@ internal static class StackChecks
         {
             ServiceSpec spec = SpecReferences.Without(service.Spec, created, created, created);
             spec = SpecReferences.WithoutCertificate(spec, newSecrets);
-            if (service.Stored is not { } stored)
-            {
-                ServiceChecks.Create(caller, new() { Spec = spec });
-                continue;
-            }
-            caller.Require(Permission.Operate, stored.Spec.Annotations, $"the stack's service {service.Name}");
-            ServiceChecks.Change(caller, stored, spec);
-            if (!spec.Equals(service.Spec))
-            {
-                ServiceChecks.CheckReach(caller, spec); // the reference to a new object changes the program
-            }
+            CheckService(Within("service", service.Name), service, spec);
         }
         foreach (IStoreObject pruned in stack.PrunedFiles.Concat(request.Prune ? stack.UndeclaredServices : []))
         {
             RequireRemoval(caller, pruned);
         }
         return stack;
+
+        Caller Within(string kind, string name) => caller with
+        {
+            Locate = field => StackLocations.Of(request.Stack, kind, name, field) is { } line
+                ? $"{UserText.Short(line)}: {kind} {UserText.Short(name)}: "
+                : "",
+        };
+    }
+
+    // Only the leader knows the nodes' disks. It refuses the volumes that are marked here, unless they are new or the stack's.
+    private static StackAccess Claim(Caller caller, DeployStackRequest request, StackObjects cluster)
+    {
+        StackAccess stored = SharedKinds.AccessOf(caller.View, request.Stack.Name);
+        if (!FinalizedRelease.Has(caller.View, Feature.StackOwners))
+        {
+            return stored;
+        }
+        var claim = StackClaim.Apply(request, stored, cluster, isNew: static _ => true);
+        if (claim.Error is not null)
+        {
+            throw Refusal.Denied(claim.Error);
+        }
+        var roles = new LabelScope(request.AnyLabel);
+        bool isAmbiguous = claim.Access.Owner.Length == 0 && cluster.Members.Count == 0 && request.AnyLabel.Count(StackOwners.CanOwn) > 1;
+        if (isAmbiguous && !request.Stack.Services.All(service => roles.Allows(service.Spec?.Annotations)))
+        {
+            string teams = UserText.List(request.AnyLabel.Where(StackOwners.CanOwn));
+            throw Refusal.Denied($"you operate several teams ({teams}): name the one that is to own the stack with --owner");
+        }
+        return claim.Access;
+    }
+
+    private static void CheckService(Caller caller, ResolvedService service, ServiceSpec withoutNewObjects)
+    {
+        if (service.Stored is not { } stored)
+        {
+            ServiceChecks.Create(caller, new() { Spec = withoutNewObjects });
+            return;
+        }
+        caller.Require(Permission.Operate, stored.Spec.Annotations, $"the stack's service {service.Name}");
+        ServiceChecks.Change(caller, stored, withoutNewObjects);
+        if (!withoutNewObjects.Equals(service.Spec))
+        {
+            ServiceChecks.CheckReach(caller, withoutNewObjects); // the reference to a new object changes the program
+        }
     }
 
     // The checks of a secret do not depend on whether its data equals the stored data, so a refusal reveals nothing about that.

@@ -40,7 +40,7 @@ internal static class StackNameChecks
         {
             return;
         }
-        string[] labels = [.. caller.RequireSomewhere(permission), .. OperatedLabels(caller)];
+        string[] labels = [.. caller.RequireSomewhere(permission), .. caller.OperatedLabels];
 
         // The names of objects ignore letter case, so a new stack BANK would take the names that the stack bank needs.
         IEnumerable<string> spellings = caller.ObjectsByStack.Contains(stack)
@@ -53,9 +53,9 @@ internal static class StackNameChecks
         }
 
         bool Admits(string name) => StackOwnership.Admits(
-            caller.ObjectsByStack[name], SharedKinds.Deployments.Find(caller.View, SharedKinds.KeyOfStack(name)), labels);
+            SharedKinds.AccessOf(caller.View, name),
+            caller.ObjectsByStack[name],
+            SharedKinds.Deployments.Find(caller.View, SharedKinds.KeyOfStack(name)),
+            labels);
     }
-
-    private static IEnumerable<string> OperatedLabels(Caller caller) =>
-        caller.Person.Grants.Where(Permission.Operate.IsIn).Select(static grant => grant.Label);
 }

@@ -162,6 +162,11 @@ internal sealed class ConnectionListener(
             return await _volumes.CarryAsync(volume, client, responses);
         }
 
+        if (request.Logs is { } logs)
+        {
+            return await LogConnection.CarryAsync(worker, logs, client, responses, time);
+        }
+
         TaskManager? task = worker.Managers.FirstOrDefault(m => m.Current.Id == request.TaskId);
         TaskState expected = request.Exec is { Attach: true } ? TaskState.Starting : TaskState.Running;
         if (task?.Controller is not { } controller || task.Current.Status.State != expected)

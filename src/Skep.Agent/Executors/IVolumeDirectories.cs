@@ -31,7 +31,8 @@ public interface IVolumeDirectories
     Task MarkAsync(string name, VolumeIdentity identity, CancellationToken ct);
 
     /// <summary>Creates the volume unless it exists.</summary>
-    Task<VolumeDirectory> CreateAsync(string name, CancellationToken ct);
+    /// <param name="owner">The label of the team that it belongs to, or empty.</param>
+    Task<VolumeDirectory> CreateAsync(string name, string owner, CancellationToken ct);
 
     /// <summary>Fails if a container runs with the volume, be it a task's or not.</summary>
     Task CheckUnusedAsync(string name, CancellationToken ct);

@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Endpoints;
 using Skep.Agent.Executors;
+using Skep.Agent.Logs;
 using Skep.Agent.Volumes;
 using Skep.Linux;
 
@@ -77,6 +78,9 @@ internal sealed class TaskManager : IDisposable
 
     public TaskEndpoint? Endpoint => _endpoint;
 
+    /// <summary>Gets the end of the task's log before the removal.</summary>
+    public KeptLogs? Logs { get; init; }
+
     /// <summary>Applies a newer definition, unless its desired state is an earlier one.</summary>
     public void Update(SwarmTask task)
     {
@@ -142,12 +146,13 @@ internal sealed class TaskManager : IDisposable
         }
 
         await (_endpoint?.WithdrawAsync(ct) ?? Task.CompletedTask);
-        if (_imageVolumes is not null && HasStarted(Current))
+        if ((_imageVolumes is not null || Logs is not null) && HasStarted(Current))
         {
             await RetryAsync(_controller.ShutdownAsync, ct);
-            await _imageVolumes.ReportBeforeRemovalAsync(Current, ct);
+            await (_imageVolumes?.ReportBeforeRemovalAsync(Current, ct) ?? Task.CompletedTask);
         }
 
+        await (Logs?.FinishAsync(Current.Id) ?? Task.CompletedTask);
         await RetryAsync(_controller.RemoveAsync, ct);
         await ReleaseNetworksAsync(ct);
         await _controller.DisposeAsync();

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Agent.Displays;
 using Skep.Agent.Endpoints;
 using Skep.Agent.Executors;
+using Skep.Agent.Logs;
 using Skep.Agent.Volumes;
 using Skep.Specs.Templates;
 
@@ -53,6 +54,9 @@ internal sealed class Worker : IAsyncDisposable
 
     /// <summary>Checks the volumes of tasks with the leader; null to start them unchecked.</summary>
     public VolumeReports? Volumes { get; init; }
+
+    /// <summary>Keeps the logs of tasks; null to keep none.</summary>
+    public KeptLogs? Logs { get; init; }
 
     /// <summary>The displays of this node's tasks.</summary>
     public TaskDisplays Displays { get; }
@@ -178,6 +182,7 @@ internal sealed class Worker : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
+        await (Logs?.StopAsync() ?? Task.CompletedTask);
         await Task.WhenAll(_managers.Values.Select(m => m.CloseAsync()));
         _endpoints.Noted -= OnPortProblem;
         await _endpoints.StopAsync();
@@ -232,9 +237,13 @@ internal sealed class Worker : IAsyncDisposable
         TaskManager manager;
         lock (_takingOn)
         {
-            manager = new(task, controller, hasEnded ? null : endpoint, OnMovedAsync, WhyWaitAsync, _time, _logger, imageVolumes);
+            manager = new(task, controller, hasEnded ? null : endpoint, OnMovedAsync, WhyWaitAsync, _time, _logger, imageVolumes)
+            {
+                Logs = Logs,
+            };
             _managers[task.Id] = manager;
         }
+        Logs?.Observe(task, controller);
         Added?.Invoke(manager);
     }
 
@@ -327,6 +336,7 @@ internal sealed class Worker : IAsyncDisposable
     private async ValueTask OnMovedAsync(TaskManager manager, TaskStatus status)
     {
         string id = manager.Current.Id;
+        Logs?.Observe(manager.Current, manager.Controller);
         if (status.State > TaskState.Running)
         {
             // Begins before the report, after which the managers may give the task's addresses to another task.

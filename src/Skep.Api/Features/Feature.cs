@@ -95,6 +95,15 @@ public sealed record Feature(Version Since)
     /// <summary>Keeping each deployment's spec and files, for rollbacks and exports. It needs a finalized upgrade.</summary>
     public static Feature KeptDeployments { get; } = new(Release04);
 
+    /// <summary>The owners, volumes and grants of stacks. It needs a finalized upgrade.</summary>
+    public static Feature StackOwners { get; } = new(Release04);
+
+    /// <summary>Services that are stopped and keep their replicas. It needs a finalized upgrade.</summary>
+    public static Feature StoppedServices { get; } = new(Release04);
+
+    /// <summary>Keeping logs beyond their tasks, and searching them. The task's node needs it.</summary>
+    public static Feature KeptLogs { get; } = new(Release04);
+
     /// <param name="version">A version of Skep, such as 0.3.1 or 0.4.0-rc.1; null for a Docker Engine.</param>
     public bool IsIn(string? version)
     {

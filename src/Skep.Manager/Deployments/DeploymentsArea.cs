@@ -30,6 +30,7 @@ public sealed class DeploymentsArea
         });
         manager.AddLeaderLoops(
             new DeployerLoop(store, Stacks.NewDeployer(), time, manager.Logger<DeployerLoop>()),
+            new StopSequencerLoop(store, Stacks.NewSequencer(), time, manager.Logger<StopSequencerLoop>()),
             new StackSweeperLoop(store, Stacks.NewSweeper(), time, manager.Logger<StackSweeperLoop>()));
         manager.Problems.Add(() => DeploymentProblems.Find(store, why.Digest));
         why.TroubledStacks = () => StoredDeployments.Troubled(store);
@@ -40,6 +41,9 @@ public sealed class DeploymentsArea
         manager.AddLeaderStep<CanarySupervisor>(CanarySupervisor.Interval, () => canaries.StepAsync);
         manager.AddLeaderStep<RouteOutageRecorder>(RouteOutageRecorder.Interval, () => NewOutageRecorder().StepAsync);
 
+        nodes.UsageKeeper.RequestsOf = serviceId => routers.TrafficOfService(serviceId) is { IsComplete: true } traffic
+            ? (traffic.PerSecond, traffic.PerSecond * traffic.ErrorRatio)
+            : null;
         var load = new LoadMeter(CoresOf, routers.TrafficOfService, streams.LagOf);
         var autoscaler = new Autoscaler(store, load, time, manager.Logger<Autoscaler>());
         manager.AddLeaderStep<Autoscaler>(Autoscaler.Interval, autoscaler.Begin);

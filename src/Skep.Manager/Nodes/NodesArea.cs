@@ -13,7 +13,7 @@ namespace Skep.Manager;
 /// <summary>The managers' side of the agents: certificates, sessions, reports, logs and connections to tasks.</summary>
 public sealed class NodesArea
 {
-    internal NodesArea(ManagerContext manager, NodeKeyFile keys, ManagerTransport transport)
+    internal NodesArea(ManagerContext manager, NodeKeyFile keys, ManagerTransport transport, string usageFile)
     {
         (ClusterStore store, TimeProvider time) = (manager.Store, manager.Time);
 
@@ -50,10 +50,13 @@ public sealed class NodesArea
         Broker = new(store, time, manager.Logger<ConnectionBroker>());
         Connections = manager.AddService(new TaskConnectionsService(Broker, transport.BytesOf, time));
         manager.AddLeaderLoops(Broker, new RunReaperLoop(store, time, manager.Logger<RunReaperLoop>()));
+        manager.AddService(new TaskLogsService(store, Broker, LogHub, time));
+        manager.AddLeaderLoops(new LogNodeRecorderLoop(store, time, manager.Logger<LogNodeRecorderLoop>()));
 
         UsageKeeper = new(store, time, manager.Logger<UsageKeeper>());
         Usage = manager.AddService(new UsageService(store, () => UsageKeeper.Kept));
         manager.AddLeaderLoops(UsageKeeper);
+        manager.AddLoops(new UsageFile(usageFile, UsageKeeper.Shared, time, manager.Logger<UsageFile>()));
         manager.AddLoops(new UsageFollower(UsageKeeper.Shared, manager.Members, manager.Identity, time, manager.Logger<UsageFollower>()));
     }
 

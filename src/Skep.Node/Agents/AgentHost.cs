@@ -51,6 +51,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
     private readonly DataPathClaim _claim;
     private readonly DataPathWatch _dataPath;
     private readonly DataPlaneFeed? _feed;
+    private readonly OtlpLogExport? _logExport;
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
 
@@ -107,6 +108,9 @@ internal sealed partial class AgentHost : IAsyncDisposable
             containers.BuiltInClients,
             () => [.. remotes.All.Select(AddressOf)],
             TrafficOutlivesDaemon);
+        _logExport = options is { ExportsLogs: true, OtlpEndpoint: { } collector }
+            ? new(collector, options.Hostname, Environment.GetEnvironmentVariable, time, logs.CreateLogger<OtlpLogExport>())
+            : null;
         string disk = $"{new DriveInfo(options.StateDirectory).TotalSize >> 20}m";
         _agent = new NodeAgent(
             new AgentOptions
@@ -133,6 +137,8 @@ internal sealed partial class AgentHost : IAsyncDisposable
                 OwnPorts = OwnPorts.Of(options),
                 WireGuardPort = options.WireGuardPort,
                 OnPorts = _feed is null ? null : _feed.SetPorts,
+                LogRetention = options.LogRetention,
+                ExportLogs = _logExport is null ? null : _logExport.Add,
                 Random = random,
                 Time = time,
             },
@@ -197,6 +203,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
             Task.Run(() => _renewer.RunAsync(ct), CancellationToken.None),
             _disks.RunAsync(_time, ct),
             _feed?.RunAsync(ct) ?? Task.CompletedTask,
+            _logExport?.RunAsync(ct) ?? Task.CompletedTask,
             Task.Run(() => FollowIdentityAsync(ct), CancellationToken.None));
         _upgrade.Start(_agent.Ready);
     }
@@ -218,6 +225,8 @@ internal sealed partial class AgentHost : IAsyncDisposable
             // Failure already reports the error; continue stopping.
             LogEnded(_logger, e, e.Message);
         }
+        await (_logExport?.FlushAsync() ?? Task.CompletedTask);
+        _logExport?.Dispose();
         await _executor.DisposeAsync();
         _claim.Dispose();
         if (DaemonProcess.RunsReplacedBinary(Environment.ProcessId))

@@ -72,6 +72,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             Keys = node.Keys,
             ImageDirectory = FormerManagerBlobs.DirectoryIn(node.State),
             IncidentFile = Path.Combine(node.State.Root, "incidents"),
+            UsageFile = Path.Combine(node.State.Root, "usage-history"),
             Groups = log.Groups,
             Fleet = services.Fleet,
             LeaderLoops = services.LeaderLoops,

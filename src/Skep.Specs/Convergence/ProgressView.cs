@@ -34,7 +34,8 @@ public sealed class ProgressView
                 .OfType<SlotProgress>()
                 .OrderBy(static slot => slot.Name.Length).ThenBy(static slot => slot.Name, StringComparer.Ordinal),
         ];
-        Wanted = spec.Replicated?.Replicas ?? spec.ReplicatedJob?.TotalCompletions ?? (ulong)slots.Count;
+        IsStopped = spec.IsStopped();
+        Wanted = IsStopped ? 0 : spec.Replicated?.Replicas ?? spec.ReplicatedJob?.TotalCompletions ?? (ulong)slots.Count;
         Slots = MarkEarlyExits(WithoutSurplus(slots));
         Serving = (ulong)Slots.Count(slot => slot.History.Any(IsServing));
     }
@@ -42,6 +43,8 @@ public sealed class ProgressView
     public bool IsJob { get; }
 
     public bool IsGlobal { get; }
+
+    public bool IsStopped { get; }
 
     public IReadOnlyList<SlotProgress> Slots { get; }
 
@@ -101,7 +104,8 @@ public sealed class ProgressView
     }
 
     /// <summary>Whether exactly the wanted tasks run or are complete.</summary>
-    public bool IsConverged => (ulong)Slots.Count == Wanted && Slots.All(static slot => slot.IsDone) && (Wanted > 0 || !IsGlobal);
+    public bool IsConverged =>
+        (ulong)Slots.Count == Wanted && Slots.All(static slot => slot.IsDone) && (Wanted > 0 || !IsGlobal || IsStopped);
 
     /// <summary>Whether no task is starting, and the missing ones cannot start.</summary>
     public bool IsStuck

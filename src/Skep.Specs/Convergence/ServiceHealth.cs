@@ -41,7 +41,7 @@ public sealed class ServiceHealth
     public bool IsReady => View.IsConverged && !_snapshot.Service.HasUnfinishedUpdate();
 
     /// <summary>Whether it should serve, and no task runs.</summary>
-    public bool IsDown => !View.RunsToCompletion && View.Serving == 0 && (View.Wanted > 0 || View.IsGlobal);
+    public bool IsDown => !View.RunsToCompletion && !View.IsStopped && View.Serving == 0 && (View.Wanted > 0 || View.IsGlobal);
 
     public static ServiceHealth Evaluate(ServiceSnapshot snapshot) => new(snapshot);
 
@@ -84,6 +84,11 @@ public sealed class ServiceHealth
     private (HealthState, SwarmTask?) Conclude()
     {
         Service service = _snapshot.Service;
+        if (View.IsStopped)
+        {
+            // One that waits for its dependencies should run, and must not pass for being well.
+            return (service.Spec.StopPhase() == StoppedServices.Stopped ? HealthState.Stopped : HealthState.Starting, null);
+        }
         if (service.IsPausedByFailure())
         {
             return (HealthState.Paused, null);

@@ -222,6 +222,15 @@ public readonly struct SkepLabels
     /// </summary>
     public static readonly ServiceLabel Run = Row(new("skep.run", Level: 3, NeedsNode: true));
 
+    /// <summary>Lets tasks start only with volumes that were created for their stack: see <see cref="Stacks.OwnedVolumes"/>.</summary>
+    public static readonly ServiceLabel OwnVolumes = Row(new("skep.own-volumes", Level: 3, ReplacesTasks: true, NeedsNode: true));
+
+    /// <summary>Keeps a service without tasks: see <see cref="StoppedServices"/>.</summary>
+    public static readonly ServiceLabel Stopped = Row(new(
+        "skep.stopped", Level: 0,
+        Validate: static value => value is StoppedServices.Stopping or StoppedServices.Stopped or StoppedServices.Starting ? null
+            : $"label skep.stopped is {UserText.Quote(UserText.Short(value))}: expected true; remove the label to start the service"));
+
     private readonly Annotations? _annotations;
     private readonly int _recorded;
 

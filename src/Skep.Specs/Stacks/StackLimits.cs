@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Skep.Api;
 using Skep.V1;
 
 namespace Skep.Specs.Stacks;
@@ -38,6 +39,13 @@ public static class StackLimits
         Limit(stack.Directories.Count, MaxDirectories, "project directories", Split);
         Limit(stack.CalculateSize(), MaxBytes, "bytes", "create large configs separately and declare them as external");
     }
+
+    /// <summary>The error for a text that cannot be a stack's name; null if it can.</summary>
+    public static string? WhyInvalidName(string name) =>
+        name.Length is > 0 and <= 63 && char.IsAsciiLetterOrDigit(name[0])
+            && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.') ? null
+            : $"invalid stack name {UserText.Quote(UserText.Short(name))}: expected 1 to 63 letters, digits, hyphens, underscores or dots, "
+                + "starting with a letter or digit";
 
     private static void Limit(int count, int max, string unit, string fix)
     {

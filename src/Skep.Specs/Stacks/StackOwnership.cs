@@ -5,17 +5,27 @@ using Skep.V1;
 namespace Skep.Specs.Stacks;
 
 /// <summary>
-/// Decides whose a stack is. Like a host, it belongs to those who had it first, until their last object in it is removed. Anyone can write
-/// a stack's label, so the other labels of its objects decide. A caller is given as the labels of its roles: none for the whole cluster.
-/// Pure.
+/// Decides whose a stack is. Like a host, it belongs to those who had it first, until their last object, volume and grant are removed.
+/// Anyone can write a stack's label, so its owner and the other labels of its objects decide. A caller is given as the labels of its
+/// roles: none for the whole cluster. Pure.
 /// </summary>
 public static class StackOwnership
 {
     /// <summary>Whether a caller may add objects to a stack: it is free, or the caller has a part in it.</summary>
     /// <param name="members">The objects with the stack's label.</param>
     /// <param name="latest">Its latest deployment, or null.</param>
-    public static bool Admits(IEnumerable<IStoreObject> members, StoredDeployment? latest, IReadOnlyCollection<string> anyLabel)
+    public static bool Admits(
+        StackAccess stack, IEnumerable<IStoreObject> members, StoredDeployment? latest, IReadOnlyCollection<string> anyLabel)
     {
+        if (stack.IsOwnedBy(anyLabel))
+        {
+            return true;
+        }
+        if (stack.Owner.Length > 0 && stack.HasAssets() && !members.Any())
+        {
+            return stack.Covers(anyLabel);
+        }
+
         // Other teams may need labels on a stack's networks and secrets to use them, and a user can have the permission to label all
         // secrets. So the services decide, and the other objects only in their absence.
         var scope = new LabelScope(anyLabel);

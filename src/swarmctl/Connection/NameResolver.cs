@@ -63,6 +63,9 @@ internal sealed class NameResolver(Control.ControlClient control, bool keepIds)
         }
     }
 
+    /// <summary>Takes a name that a response has brought along.</summary>
+    public void Learn(string id, string name) => _known.TryAdd(id, name);
+
     private async Task<string> ResolveAsync(string id, Func<Task<string?>> ask)
     {
         if (keepIds || id.Length == 0)

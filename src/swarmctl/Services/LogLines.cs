@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Specs;
 
 namespace Swarmctl.Services;
 
@@ -24,6 +25,9 @@ internal sealed class LogLines
     private readonly Dictionary<(string Task, LogStream Stream), (LogMessage First, MemoryStream Bytes)> _open = [];
     private readonly List<LogLine> _complete = [];
     private long _heldBytes;
+
+    /// <summary>Selects among the lines, if their sender has not.</summary>
+    public LogFilter? Filter { get; set; }
 
     /// <summary>Adds a message, which holds a line or a piece of one.</summary>
     public void Add(LogMessage message)
@@ -66,8 +70,13 @@ internal sealed class LogLines
 
     private static bool EndsLine(LogMessage message) => message.Data.Length > 0 && message.Data[^1] == (byte)'\n';
 
-    private void Complete(LogMessage first, ReadOnlyMemory<byte> bytes) =>
-        _complete.Add(new(first.Context ?? new(), first.Stream, first.Timestamp, bytes));
+    private void Complete(LogMessage first, ReadOnlyMemory<byte> bytes)
+    {
+        if (Filter?.Selects(first.Timestamp, bytes.Span) != false)
+        {
+            _complete.Add(new(first.Context ?? new(), first.Stream, first.Timestamp, bytes));
+        }
+    }
 
     private List<LogLine> Take(int count)
     {

@@ -42,6 +42,7 @@ internal static class ServiceCount
 
     private static string Text(ServiceSpec? spec, TaskCounts counts) => spec?.ModeCase switch
     {
+        not null when spec.IsStopped() => $"{counts.RunningTasks}/0 (stopped)",
         ServiceSpec.ModeOneofCase.Replicated => $"{counts.RunningTasks}/{spec.Replicated.Replicas}",
         ServiceSpec.ModeOneofCase.Global => $"global {counts.RunningTasks}/{counts.Nodes}",
         ServiceSpec.ModeOneofCase.ReplicatedJob => $"{counts.RunningTasks}/{spec.ReplicatedJob.MaxConcurrent} "

@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Specs;
+using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Flags;
 
@@ -24,66 +27,120 @@ internal static class ServiceLogs
         "--tail", "Number of lines to show from the end of each task's log (default all)");
     private static readonly Option<string> Since = CommonFlags.Text(
         "--since", "Show logs since a timestamp (2026-01-31T12:00:00Z) or a relative time (42m)");
+    private static readonly Option<string> Until = CommonFlags.Text("--until", "Show logs before a timestamp or a relative time");
+    private static readonly Option<string> Grep = CommonFlags.Text(
+        "--grep", "Show only the lines that match this regular expression; the nodes search for them", "pattern");
+    private static readonly Option<bool> IgnoreCase = new("--ignore-case", "-i") { Description = "Let --grep ignore the letter case" };
     private static readonly Option<bool> Timestamps = new("--timestamps", "-t") { Description = "Show timestamps" };
     private static readonly Option<bool> Raw = new("--raw")
     {
         Description = "Write raw log output, without task and node names",
     };
 
-    public static Command Command() => Command("Obtain log output from a service", Words, async (s, ct) =>
+    /// <summary>For the commands that select services by name.</summary>
+    public static readonly Option<bool> Removed = new("--removed")
     {
-        var selector = new LogSelector();
-        foreach (string name in s.Some(Words, "missing service IDs"))
-        {
-            selector.ServiceIds.Add((await s.ServiceAsync(name, ct)).Id);
-        }
-        return selector;
-    });
+        Description = "Include removed services. They are the default if there is no other",
+    };
+
+    public static Command Command() => Command("Obtain log output from a service", Words, SelectServicesAsync, Removed);
 
     /// <summary><c>swarmctl task logs</c>. A name such as web.1 means all tasks that have had it.</summary>
     public static Command OfTasks() => Command("Obtain log output from tasks", TaskWords, async (s, ct) =>
     {
-        var selector = new LogSelector();
+        var selection = new LogSelection();
         foreach (string name in s.Some(TaskWords, "task ID missing"))
         {
             ListTasksResponse named = await s.Control.ListTasksAsync(
                 new() { Filters = new() { NamePrefixes = { name + "." } } }, cancellationToken: ct);
-            selector.TaskIds.Add(
+            selection.Request.TaskIds.Add(
                 named.Tasks.Count > 0 ? named.Tasks.Select(t => t.Id) : [(await s.TaskAsync(name, ct)).Id]);
         }
-        return selector;
+        return selection;
     });
 
     /// <summary>A command <c>logs</c> for the tasks that its words select.</summary>
     public static Command Command(
-        string description, Argument<string[]> words, Func<Session, CancellationToken, Task<LogSelector>> select, params Symbol[] flags) =>
+        string description, Argument<string[]> words, Func<Session, CancellationToken, Task<LogSelection>> select, params Symbol[] flags) =>
         CommandFactory.Make(
             "logs",
             description,
-            async (s, ct) => await RunAsync(s, await select(s, ct), ct),
-            [words, Follow, Tail, Since, Timestamps, Raw, .. flags]).Alias("log");
+            async (s, ct) => await RunAsync(s, QueryOf(s), await select(s, ct), ct),
+            [words, Follow, Tail, Since, Until, Grep, IgnoreCase, Timestamps, Raw, .. flags]).Alias("log");
 
-    private static async Task RunAsync(Session s, LogSelector selector, CancellationToken ct)
+    private static async Task<LogSelection> SelectServicesAsync(Session s, CancellationToken ct)
+    {
+        string[] names = s.Some(Words, "missing service IDs");
+        var selection = new LogSelection();
+        foreach (string name in names)
+        {
+            try
+            {
+                selection.Request.ServiceIds.Add((await s.ServiceAsync(name, ct)).Id);
+                selection.Request.RemovedNames.Add(s.Flags.GetValue(Removed) ? [name] : []);
+            }
+            catch (UserException e) when (e.Message == $"service {name} not found" && (names.Length == 1 || s.Flags.GetValue(Removed)))
+            {
+                selection.Request.RemovedNames.Add(name);
+                selection.NotFound = e.Message;
+            }
+        }
+        return selection;
+    }
+
+    private static LogQuery QueryOf(Session s)
     {
         if (s.Has(Tail) && s.Flags.GetValue(Tail) < 0)
         {
             throw new UserException(
                 $"invalid argument \"{s.Flags.GetValue(Tail)}\" for --tail: expected a whole number that is not negative");
         }
-
-        // On the wire, 0 means all lines and -n means the last n-1 lines (LogSubscriptionOptions.tail).
-        var options = new LogSubscriptionOptions
+        var query = new LogQuery
         {
-            Follow = s.Flags.GetValue(Follow),
-            Tail = s.Has(Tail) ? -s.Flags.GetValue(Tail) - 1 : 0,
             Since = s.Has(Since) ? SinceOf(s.Flags.GetValue(Since)!, s.Now) : null,
+            Until = s.Has(Until) ? SinceOf(s.Flags.GetValue(Until)!, s.Now, Until.Name) : null,
+            Pattern = s.Flags.GetValue(Grep) ?? "",
+            IgnoreCase = s.Flags.GetValue(IgnoreCase),
         };
-        using AsyncServerStreamingCall<SubscribeLogsMessage> call = new Logs.LogsClient(s.Connection.Invoker).SubscribeLogs(
-            new() { Selector = selector, Options = options }, cancellationToken: ct);
+        if (s.Has(Tail))
+        {
+            query.Tail = (uint)Math.Min(s.Flags.GetValue(Tail), int.MaxValue);
+        }
+        if (query.Until is not null && s.Flags.GetValue(Follow))
+        {
+            throw new UserException($"{Until.Name} and {Follow.Name} exclude each other");
+        }
+        return query is { Since: { } since, Until: { } until } && since >= until
+            ? throw new UserException($"{Since.Name} must be before {Until.Name}, as in --since 12h --until 8h")
+            : query;
+    }
+
+    private static async Task RunAsync(Session s, LogQuery query, LogSelection selection, CancellationToken ct)
+    {
         var lines = new LogLines();
         try
         {
-            await ReadAsync(call.ResponseStream, lines, options.Follow ? s.Time : null, taken => WriteAsync(s, taken, ct), ct);
+            var filter = new LogFilter(query);
+            bool follows = s.Flags.GetValue(Follow) && selection.Request.ServiceIds.Count + selection.Request.TaskIds.Count > 0;
+
+            // A subscription has all that the engines have of tasks that exist.
+            bool isEnough = selection.Request.TaskIds.Count > 0 && (follows || query is { Since: null, Until: null, Pattern: "" });
+            selection.Request.Query = new(query) { OnlyRemovedTasks = follows };
+            bool hasSearched = !isEnough && await selection.TrySearchAsync(s, lines, taken => WriteAsync(s, taken, ct), ct);
+            if (follows || !hasSearched)
+            {
+                await WriteAsync(s, lines.TakeAll(), ct);
+                lines.Filter = filter;
+                await SubscribeAsync(s, selection.Request, lines, follows, ct);
+            }
+        }
+        catch (FormatException e)
+        {
+            throw new UserException(e.Message);
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            throw new UserException("the pattern is too expensive: use a simpler one");
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Cancelled && ct.IsCancellationRequested)
         {
@@ -96,13 +153,29 @@ internal static class ServiceLogs
         }
     }
 
+    private static async Task SubscribeAsync(Session s, SearchLogsRequest request, LogLines lines, bool follows, CancellationToken ct)
+    {
+        var subscription = new SubscribeLogsRequest
+        {
+            Selector = new() { ServiceIds = { request.ServiceIds }, TaskIds = { request.TaskIds } },
+            Options = LogFilter.OptionsOf(request.Query, follows),
+        };
+        using AsyncServerStreamingCall<SubscribeLogsMessage> call =
+            new Logs.LogsClient(s.Connection.Invoker).SubscribeLogs(subscription, cancellationToken: ct);
+        await ReadAsync(call.ResponseStream, lines, follows ? s.Time : null, taken => WriteAsync(s, taken, ct), ct);
+    }
+
     /// <summary>Reads a time in the form of Docker's --since.</summary>
     /// <exception cref="UserException">The text is not a time.</exception>
-    internal static Timestamp SinceOf(string text, DateTimeOffset now)
+    internal static Timestamp SinceOf(string text, DateTimeOffset now, string flag = "--since")
     {
         if (GoDuration.TryParse(text, out Duration? ago) && !text.All(char.IsAsciiDigit))
         {
             return Timestamp.FromDateTimeOffset(now - ago.ToTimeSpan());
+        }
+        if (text.EndsWith('d') && ushort.TryParse(text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out ushort days))
+        {
+            return Timestamp.FromDateTimeOffset(now.AddDays(-days));
         }
         if (decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out decimal unix)
             && unix < 253_402_300_800)
@@ -113,7 +186,7 @@ internal static class ServiceLogs
             && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out DateTimeOffset time)
             ? Timestamp.FromDateTimeOffset(time)
             : throw new UserException(
-                $"invalid argument \"{text}\" for --since: expected a timestamp (2026-01-31T12:00:00Z) or a relative time (42m)");
+                $"invalid argument \"{text}\" for {flag}: expected a timestamp (2026-01-31T12:00:00Z) or a relative time (42m)");
     }
 
     /// <summary>Reads the log until it ends.</summary>

@@ -84,11 +84,11 @@ internal static class FrameworkCommands
         }
     }
 
-    private static async Task<LogSelector> SelectAsync(Session s, CancellationToken ct)
+    private static async Task<LogSelection> SelectAsync(Session s, CancellationToken ct)
     {
         FrameworkRow f = await ClientOf(s).InspectAsync(new() { Framework = s.One(Words, Missing) }, cancellationToken: ct);
         return f.Tasks.Count > 0
-            ? new() { TaskIds = { f.Tasks.Select(static task => task.Id) } }
+            ? new() { Request = { TaskIds = { f.Tasks.Select(static task => task.Id) } } }
             : throw new UserException($"framework {f.Id} has no tasks");
     }
 

@@ -28,6 +28,8 @@ internal static class DeployCommand
     };
     private static readonly Option<string> Node = CommonFlags.Text(
         "--node", "Keep all services on this node, also in later deployments; \"any\" ends that", "node");
+    private static readonly Option<string> Owner = CommonFlags.Text(
+        "--owner", "The label of the team that owns a new stack (default: that of your role, if you have only one)", "key=value");
     private static readonly Option<bool> Detach = new("--detach", "-d")
     {
         Description = "Return once the deployment has started, instead of following it",
@@ -42,12 +44,14 @@ internal static class DeployCommand
 
     public static Command Plan() => CommandFactory.Make(
         "plan", "Show what a deployment would do, and change nothing; images are neither built nor pushed", ShowPlanAsync,
-        [ComposeFlags.Name, .. ComposeFlags.All, Prune, Node, StackDirectories.Flag, NoBuild, .. StackImages.Flags]);
+        [ComposeFlags.Name, .. ComposeFlags.All, Prune, Node, Owner, StackDirectories.Flag, NoBuild, .. StackImages.Flags]);
 
     public static Command Deploy() => CommandFactory.Make(
         Name, "Build and push a stack's images, deploy or update it, and follow the deployment", DeployAsync,
-        [ComposeFlags.Name, .. ComposeFlags.All, Prune, Node, StackDirectories.Flag, NoBuild, .. StackImages.Flags, Detach, Quiet, Timeout])
-        .Alias("up");
+        [
+            ComposeFlags.Name, .. ComposeFlags.All, Prune, Node, Owner, StackDirectories.Flag, NoBuild, .. StackImages.Flags, Detach, Quiet,
+            Timeout,
+        ]).Alias("up");
 
     public static Command Rollback() => CommandFactory.Make(
         "rollback", "Deploy an earlier deployment of a stack again; jobs do not run, and data is not rolled back", RollBackAsync,
@@ -115,7 +119,7 @@ internal static class DeployCommand
         if (builds is not null && !s.HasFailed)
         {
             // The first plan has checked everything but the new images.
-            await builds.RunAsync(IsSilent(s), ct);
+            await builds.RunAsync(plan, IsSilent(s), ct);
             plan = await RequestPlanAsync(s, request, ct);
         }
         await CarryOutAsync(s, request, plan, ct);
@@ -159,7 +163,7 @@ internal static class DeployCommand
         Session s, DeployStackRequest request, CancellationToken ct)
     {
         List<ImageBuild>? images = s.Flags.GetValue(NoBuild) ? null : [];
-        request.Prune = s.Flags.GetValue(Prune);
+        (request.Prune, request.Owner) = (s.Flags.GetValue(Prune), s.Flags.GetValue(Owner) ?? "");
         if (await ComposeFlags.ReadStackAsync(s, images, ct) is not var (stack, source))
         {
             return null;
@@ -211,7 +215,10 @@ internal static class DeployCommand
     {
         StackPlan plan = await StackCalls.CallAsync(s, c => c.PlanAsync(request, cancellationToken: ct));
         PlanText.WriteProblems(s, request.Stack, plan);
-        return plan;
+
+        // An earlier leader ignores the field.
+        return s.HasFailed || request.Owner.Length == 0 || plan.Owner == request.Owner ? plan
+            : throw new UserException($"{Owner.Name} needs Skep 0.4 or later on all managers, and a role for the whole stack");
     }
 
     private static async Task<DeployStackResponse> StartAsync(Session s, DeployStackRequest request, CancellationToken ct)

@@ -25,7 +25,8 @@ internal static partial class DeploymentProgress
         if (isSilent || !s.Around.IsTerminal())
         {
             Dictionary<string, string> written = [];
-            return PollAsync(s, name, started, deployment => WriteChanges(isSilent ? TextWriter.Null : s.Output, deployment, written), ct);
+            TextWriter output = isSilent ? TextWriter.Null : s.Output;
+            return PollAsync(s, name, started, deployment => WriteChanges(output, deployment.Steps, written, Describe), ct);
         }
         return AnsiConsole.Live(new Text("")).StartAsync(live => PollAsync(
             s, name, started, deployment => live.UpdateTarget(Render(deployment, Math.Max(5, AnsiConsole.Profile.Height - 3))), ct));
@@ -40,7 +41,11 @@ internal static partial class DeploymentProgress
             { State: StepState.Done, Action: PlannedObject.Types.Action.Remove } => "removed",
             _ => WireNames.Of(step.State).ToLowerInvariant(),
         };
-        return OneLine.Of(step.Message.Length == 0 ? state : step.State == StepState.Waiting ? step.Message : $"{state}: {step.Message}");
+        if (step.Message.Length == 0 || step.Message == state)
+        {
+            return state;
+        }
+        return OneLine.Of(step.State == StepState.Waiting ? step.Message : $"{state}: {step.Message}");
     }
 
     private static async Task<GetStackResponse> PollAsync(
@@ -111,11 +116,13 @@ internal static partial class DeploymentProgress
         UserException Removed() => new($"stack {name} was removed during its deployment");
     }
 
-    private static void WriteChanges(TextWriter output, Deployment deployment, Dictionary<string, string> written)
+    /// <summary>Writes a line for each step whose description differs from the one that was written last.</summary>
+    public static void WriteChanges(
+        TextWriter output, IEnumerable<DeploymentStep> steps, Dictionary<string, string> written, Func<DeploymentStep, string> describe)
     {
-        foreach (DeploymentStep step in deployment.Steps)
+        foreach (DeploymentStep step in steps)
         {
-            string text = Describe(step);
+            string text = OneLine.Of(describe(step));
             string withoutAges = Ages().Replace(text, "");
             if (written.GetValueOrDefault(step.Service) != withoutAges)
             {

@@ -1,5 +1,5 @@
 using Skep.Api;
-using Skep.Compose.Translation;
+using Skep.Specs.Stacks;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Output;
@@ -49,6 +49,10 @@ internal static class PlanText
             {
                 output.WriteLine("            " + PlannedChange.Describe(change));
             }
+        }
+        if (plan.Owner.Length > 0)
+        {
+            output.WriteLine(OneLine.Of($"The stack belongs to {plan.Owner}."));
         }
         if (plan.NodeId.Length > 0)
         {

@@ -23,6 +23,19 @@ internal static class StackCalls
         }
     }
 
+    /// <summary>Makes a call that managers of 0.3.0 lack.</summary>
+    public static async Task<T> CallNewAsync<T>(Session s, Func<Client, AsyncUnaryCall<T>> call)
+    {
+        try
+        {
+            return await call(new(s.Connection.Invoker));
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
+        {
+            throw new UserException("this command needs Skep 0.4 or later on the managers: upgrade them (swarmctl cluster upgrade)");
+        }
+    }
+
     /// <summary>The services that have the stack's label. Every kind of manager can list them.</summary>
     public static async Task<List<Service>> ServicesAsync(Session s, string stack, CancellationToken ct)
     {

@@ -25,19 +25,26 @@ internal static class StackCommands
             [ComposeFlags.Name, .. ComposeFlags.All]),
         DeployCommand.Deploy(),
         ExportStackCommand.Make(),
+        GrantCommands.Grant(),
+        GrantCommands.List(),
         StackHistoryCommand.Make(),
-        ServiceLogs.Command("Obtain log output from the services of a stack", StackAndServices, SelectLogsAsync, ComposeFlags.ForName),
+        ServiceLogs.Command(
+            "Obtain log output from the services of a stack", StackAndServices, SelectLogsAsync,
+            [ServiceLogs.Removed, .. ComposeFlags.ForName]),
         CommandFactory.Make("ls", "List stacks", ListAsync, Quiet).Alias("list"),
         DeployCommand.Plan(),
         CommandFactory.Make(
             "ps", "List the tasks of a stack", ListTasksAsync,
             [ComposeFlags.Name, TaskHistory.Filter, TaskHistory.Quiet, .. ComposeFlags.ForName]),
         RemoveStackCommand.Make(),
+        GrantCommands.Revoke(),
         DeployCommand.Rollback(),
         RunInStackCommand.Make(),
         CommandFactory.Make(
             "services", "List the services of a stack", ListServicesAsync,
             [ComposeFlags.Name, ServiceList.Filter, ServiceList.Quiet, .. ComposeFlags.ForName]),
+        StopStackCommand.Start(),
+        StopStackCommand.Stop(),
         WhyStackCommand.Make());
 
     private static Task ConfigAsync(Session s, CancellationToken ct) => ComposeFlags.ReadProject(s) is { } project
@@ -63,7 +70,8 @@ internal static class StackCommands
         foreach (StackRow stack in stacks)
         {
             string deployment = stack.Deployment is null ? "" : WhyStackCommand.StateOf(stack.Deployment, s.Now);
-            table.Line($"{OneLine.Of(stack.Name)}\t{stack.Services}\t{stack.ReadyServices}\t{deployment}");
+            string stopped = stack.StoppedServices > 0 ? $" ({stack.StoppedServices} stopped)" : "";
+            table.Line($"{OneLine.Of(stack.Name)}\t{stack.Services}\t{stack.ReadyServices}{stopped}\t{deployment}");
         }
         s.Output.Write(table);
     }
@@ -91,15 +99,30 @@ internal static class StackCommands
         _ => "replicated",
     };
 
-    private static async Task<LogSelector> SelectLogsAsync(Session s, CancellationToken ct)
+    private static async Task<LogSelection> SelectLogsAsync(Session s, CancellationToken ct)
     {
         string[] words = s.Flags.GetValue(StackAndServices) ?? [];
         string stack = ComposeFlags.NameOf(s, words.FirstOrDefault());
-        List<Service> services = await StackCalls.SomeServicesAsync(s, stack, ct);
-        return new() { ServiceIds = { (words.Length <= 1 ? services : words[1..].Select(Find)).Select(static x => x.Id).Distinct() } };
+        string[] names = [.. words.Skip(1)];
+        List<Service> services = await StackCalls.ServicesAsync(s, stack, ct);
+        string? unknown = Array.Find(names, name => Find(name) is null);
+        var selection = new LogSelection
+        {
+            NotFound = services.Count == 0 || unknown is null
+                ? $"nothing found in stack: {stack}"
+                : $"stack {stack} has no service {UserText.Short(unknown)}; swarmctl stack services {stack} lists them",
+        };
+        selection.Request.ServiceIds.Add(
+            (names.Length == 0 ? services : names.Select(Find).OfType<Service>()).Select(static x => x.Id).Distinct());
+        if (selection.Request.ServiceIds.Count == 0 || s.Flags.GetValue(ServiceLogs.Removed))
+        {
+            selection.Request.RemovedStack = stack;
+            selection.Request.RemovedNames.Add(names.Concat(names.Select(name => StackServiceNames.Of(stack, name))));
+            return selection;
+        }
+        return unknown is null ? selection : throw new UserException(selection.NotFound);
 
-        Service Find(string name) => services.Find(x => x.Spec.Annotations.Name == StackServiceNames.Of(stack, name))
-            ?? services.Find(x => x.Spec.Annotations.Name == name)
-            ?? throw new UserException($"stack {stack} has no service {UserText.Short(name)}; swarmctl stack services {stack} lists them");
+        Service? Find(string name) => services.Find(x => x.Spec.Annotations.Name == StackServiceNames.Of(stack, name))
+            ?? services.Find(x => x.Spec.Annotations.Name == name);
     }
 }

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.V1;
 using Swarmctl.Connection;
 using Swarmctl.Output;
@@ -39,7 +41,14 @@ internal static class WhyStackCommand
             WriteJson(s, stack, explained);
             return;
         }
-        s.Output.WriteLine($"{name}: {stack.Services.Count - troubled.Count} of {stack.Services.Count} services are ready");
+        int stopped = stack.Services.Count(static x => x.Labels.GetValueOrDefault(SkepLabels.Stopped.Name) == StoppedServices.Stopped);
+        s.Output.WriteLine(stopped > 0
+            ? $"{name}: {stopped} of {stack.Services.Count} services are stopped; to start them: swarmctl stack start {name}"
+            : $"{name}: {stack.Services.Count - troubled.Count} of {stack.Services.Count} services are ready");
+        foreach (DeploymentStep step in stack.Pending.Where(static step => step.Message.Length > 0))
+        {
+            s.Output.WriteLine(OneLine.Of($"  {step.Service}: {step.Message}"));
+        }
         if (stack.Deployment is { } deployment)
         {
             string message = deployment.Message.Length == 0 ? "" : ": " + OneLine.Of(deployment.Message);
@@ -64,7 +73,7 @@ internal static class WhyStackCommand
     private static bool IsImpaired(ServiceExplanation service) => service.Reasons.Any(static reason => reason.Kind
         is Reason.Types.Kind.Route or Reason.Types.Kind.SiteCertificate or Reason.Types.Kind.Network or Reason.Types.Kind.NodeNetwork);
 
-    private static bool IsReady(ServiceRow service) =>
+    public static bool IsReady(ServiceRow service) =>
         service.State is ServiceRow.Types.State.Running or ServiceRow.Types.State.Complete or ServiceRow.Types.State.Stopped
             or ServiceRow.Types.State.Scheduled;
 

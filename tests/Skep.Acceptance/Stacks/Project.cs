@@ -34,6 +34,10 @@ internal sealed class Project : IDisposable
     public Task<Said> StackAsync(LanNode? on, params string[] arguments) =>
         RunAsync(on, "", [Programs.Swarmctl, "-s", _cluster.Skep.Socket, "stack", .. arguments]);
 
+    /// <summary>Runs <c>swarmctl</c> on the first node as a user of its console.</summary>
+    public Task<Said> RunWithTokenAsync(string token, params string[] arguments) => RunAsync(
+        _cluster[1], "", [$"SWARM_TOKEN={token}", Programs.Swarmctl, "-s", $"http://{_cluster[1].Daemon.Flag("--console")}", .. arguments]);
+
     public Task<Said> ComposeAsync(LanNode on, params string[] arguments) => RunAsync(on, "", [CondaPrograms.Compose, .. arguments]);
 
     /// <summary>Runs <c>swarmctl stack run</c>.</summary>

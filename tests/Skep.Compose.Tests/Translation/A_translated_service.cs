@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Compose.Translation;
 using Skep.Specs;
 using Skep.Specs.Labels;
+using Skep.Specs.Stacks;
 using Skep.Specs.Templates;
 using Skep.V1;
 using Restart = Docker.Swarmkit.V1.RestartPolicy.Types.RestartCondition;

@@ -193,7 +193,7 @@ public sealed class Usage_at_the_leader : IAsyncLifetime
         for (int i = 0; i < periods; i++)
         {
             _clock.Advance(TimeSpan.FromSeconds(UsageLimits.PeriodSeconds));
-            _kept.Sample();
+            _kept.TakeSample();
         }
     }
 

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Stacks;
+using Skep.Store;
 using Skep.V1;
 using Kind = Skep.V1.ProjectDirectory.Types.Kind;
 

@@ -78,6 +78,7 @@ internal sealed class StackCluster : IProposer
         Stacks = new(Store, _fleet, Why, Manager.Time, Log);
         Manager.Start(Stacks.NewDeployer());
         Manager.Start(Stacks.NewSweeper());
+        Manager.Start(Stacks.NewSequencer());
         Manager.Start(new ClaimKeeper(Store));
         Manager.Start(Routes.Monitor);
         Manager.RecordFailures();

@@ -35,9 +35,9 @@ function servicePage(id?: string, tab?: string, taskId?: string) {
   return tab === "edit" ? <EditServicePage id={id} /> : <ServicePage id={id} tab={tab} taskId={taskId} />;
 }
 
-function stackPage(name?: string, nameToDeploy?: string) {
+function stackPage(name?: string, nameOrTab?: string) {
   if (!name) return <StacksPage />;
-  return name === DEPLOY_PATH ? <DeployPage key={nameToDeploy} name={nameToDeploy} /> : <StackPage name={name} />;
+  return name === DEPLOY_PATH ? <DeployPage key={nameOrTab} name={nameOrTab} /> : <StackPage name={name} tab={nameOrTab} />;
 }
 
 /** The page of each section but the first. It gets the rest of the address. */

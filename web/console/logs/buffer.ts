@@ -4,6 +4,7 @@ import { colored, type Span } from "./styling";
 
 export const MAX_LINES = 2000;
 const MAX_LINE_LENGTH = 4096;
+const GAP_NOTE = "skep: lines since "; // a node says that lines are missing, whatever the search is
 const OVERLAP_MS = 30_000; // for lines that were in flight, and for nodes whose clocks differ
 
 export interface Line {
@@ -26,6 +27,9 @@ export class LogBuffer {
   #count = 0;
   readonly #expectedAgain = new Map<string, number>();
 
+  /** It keeps only the lines that contain this text, in any letter case. */
+  constructor(private readonly search = "") {}
+
   get lines(): Line[] {
     this.#trim();
     return [...this.#lines];
@@ -44,6 +48,7 @@ export class LogBuffer {
     for (const whole of decodeText(fromBase64(data))
       .replace(/\r?\n$/, "")
       .split(/\r?\n/)) {
+      if (!whole.toLowerCase().includes(this.search.toLowerCase()) && !whole.startsWith(GAP_NOTE)) continue;
       const spans = colored(whole.length > MAX_LINE_LENGTH ? `${whole.slice(0, MAX_LINE_LENGTH)}… (truncated)` : whole);
       const line = { ...source, spans, text: spans.map((span) => span.text).join(""), number: this.#count++ };
       const expected = this.#expectedAgain.get(identityOf(line));

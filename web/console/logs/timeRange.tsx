@@ -9,6 +9,7 @@ const RANGES = [
   ["5", "Last 5 minutes"],
   ["60", "Last hour"],
   ["1440", "Last day"],
+  ["10080", "Last week"],
   ["custom", "Between…"],
 ] as const;
 

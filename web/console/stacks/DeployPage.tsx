@@ -100,7 +100,7 @@ function DeployForm({ name, cancelPath, initial }: { name: string; cancelPath: s
       entries.text("variables"),
       entries.text("profiles"),
     ];
-    const typed = { name, text, variables, profiles, prune: entries.has("prune"), kept: kept.current };
+    const typed = { name, text, variables, profiles, owner: entries.text("owner"), prune: entries.has("prune"), kept: kept.current };
     setDraft(typed);
     drafts.set(cancelPath, typed);
     return typed;
@@ -138,6 +138,7 @@ function DeployForm({ name, cancelPath, initial }: { name: string; cancelPath: s
           <Card title="Options">
             <Field label="Name" name="name" initial={name} hint="An existing stack of this name is updated." />
             <Field label="Profiles" name="profiles" hint="Separated by commas." isOptional />
+            <Field label="Owner" name="owner" hint="A team's label, for a new stack. By default that of your role." isOptional />
             <Check label="Prune: remove services that are not in the file" name="prune" />
           </Card>
           <SourceCard

@@ -1,6 +1,8 @@
 import type { Deployment, Deployment_State, DeploymentStep, DeploymentStep_State, PlannedObject_Action, ServiceRow } from "@contracts";
 import { State, type Tone } from "../parts/State";
 import { toneOfService } from "../services/ServiceState";
+import { numberOf } from "../text/format";
+import { isStopped } from "./names";
 
 const DEPLOYMENTS: Record<Deployment_State, [Tone, string]> = {
   RUNNING: ["busy", "deploying"],
@@ -34,6 +36,9 @@ export function DeploymentState({ deployment: { state = "RUNNING" } }: { deploym
 
 /** A deployment that has succeeded says nothing about the present. */
 export function StackState({ services, deployment }: { services: ServiceRow[]; deployment?: Deployment }) {
+  if (services.some(isStopped) && deployment?.state !== "RUNNING") {
+    return <State tone="idle">{services.some((service) => numberOf(service.running_tasks) > 0) ? "partly stopped" : "stopped"}</State>;
+  }
   const tones = services.map(toneOfService);
   const worst = (["bad", "warning"] as const).find((tone) => tones.includes(tone));
   if (worst && (!deployment || deployment.state === "SUCCEEDED")) return <State tone={worst}>needs attention</State>;

@@ -14,10 +14,15 @@ const TONES: Record<PlannedObject_Action, Tone> = {
   REMOVE: "bad",
 };
 
-export function PlanView({ name, plan: { objects, volumes } }: { name?: string; plan: StackPlan }) {
+export function PlanView({ name, plan: { objects, volumes, owner } }: { name?: string; plan: StackPlan }) {
   return (
     <>
       <Card title={`Plan for ${name ?? "the stack"}`}>
+        {owner && (
+          <p>
+            The stack belongs to <Chips of={[owner]} />
+          </p>
+        )}
         <Table
           rows={objects}
           keyOf={({ kind, plan }) => [kind, plan?.name].join("/")}

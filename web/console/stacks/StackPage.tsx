@@ -1,4 +1,4 @@
-import type { Deployment, ServiceRow } from "@contracts";
+import type { Deployment, GetStackResponse, ServiceRow } from "@contracts";
 import { call } from "../api/client";
 import { useWatch } from "../api/watch";
 import { ask } from "../frame/Dialog";
@@ -9,16 +9,21 @@ import { Card, Chips, Page } from "../parts/Layout";
 import { ErrorNote, Pending, State } from "../parts/State";
 import { Detailed, Table } from "../parts/Table";
 import { Ago } from "../parts/Time";
+import { RouteTable } from "../routes/RouteTable";
 import { SERVICE_COLUMNS } from "../services/ServicesPage";
 import { Ports } from "../services/ServiceState";
 import { count, visible } from "../text/format";
+import { UsageCharts } from "../usage/UsageCharts";
 import { useRights } from "../users/permissions";
+import { Access } from "./Access";
 import { Deployments } from "./Deployments";
 import { actionText, StackState, StepState } from "./DeploymentState";
 import { DEPLOY_PATH, STACK_LABEL } from "./names";
+import { StackLogs } from "./StackLogs";
+import { StopButtons } from "./StopButtons";
 import { explained } from "./support";
 
-export function StackPage({ name }: { name: string }) {
+export function StackPage({ name, tab }: { name: string; tab?: string }) {
   const rights = useRights();
   const stack = useWatch("Stacks/Get", { name });
   if (!stack.response)
@@ -37,6 +42,7 @@ export function StackPage({ name }: { name: string }) {
       <a class="button" href={pathTo("stacks", DEPLOY_PATH, name)}>
         Edit
       </a>
+      <StopButtons name={name} services={services} />
       <button class="destructive" onClick={() => remove(name, volumes)}>
         Remove
       </button>
@@ -45,6 +51,43 @@ export function StackPage({ name }: { name: string }) {
   return (
     <Page title={name} state={<StackState services={services} deployment={deployment} />} actions={canChange && actions}>
       <ErrorNote error={stack.error} />
+      <nav class="tabs" aria-label="Stack">
+        <a href={pathTo("stacks", name)} aria-current={tab === "logs" ? undefined : "page"}>
+          Overview
+        </a>
+        <a href={pathTo("stacks", name, "logs")} aria-current={tab === "logs" ? "page" : undefined}>
+          Logs
+        </a>
+      </nav>
+      {tab === "logs" ? (
+        <StackLogs name={name} services={services} />
+      ) : (
+        <Overview name={name} stack={stack.response} canChange={canChange} />
+      )}
+    </Page>
+  );
+}
+
+function Overview({ name, stack, canChange }: { name: string; stack: GetStackResponse; canChange: boolean }) {
+  const { services = [], deployment, volumes, pending = [] } = stack;
+  const ids = new Set(services.map(({ id }) => id));
+  const routes = useWatch("HttpRoutes/List", {}).response?.routes?.filter((route) => ids.has(route.service_id)) ?? [];
+  return (
+    <>
+      {pending
+        .filter(({ message }) => message)
+        .map(({ service, message = "" }) => (
+          <p key={service} class="note" role="status">
+            <State tone="busy">
+              {service}: {visible(message)}
+            </State>
+          </p>
+        ))}
+      {routes.length > 0 && (
+        <Card title="Routes">
+          <RouteTable rows={routes} />
+        </Card>
+      )}
       {deployment && <Steps deployment={deployment} services={services} />}
       <Card title="Services">
         <Table
@@ -59,9 +102,11 @@ export function StackPage({ name }: { name: string }) {
           <Chips of={volumes} />
         </Card>
       )}
+      <UsageCharts of="STACK" id={name} />
       {deployment && <Deployments name={name} canChange={canChange} />}
+      <Access name={name} />
       <Command line={swarmctl("stack", "services", name)} />
-    </Page>
+    </>
   );
 }
 

@@ -63,6 +63,7 @@ function StackTable({ stacks }: { stacks?: StackRow[] }) {
   );
 }
 
-function Readiness({ stack: { services = 0, ready_services: ready = 0 } }: { stack: StackRow }) {
+function Readiness({ stack: { services = 0, ready_services: ready = 0, stopped_services: stopped } }: { stack: StackRow }) {
+  if (stopped) return <State tone="idle">{outOf(stopped, services)} stopped</State>;
   return <State tone={services === 0 ? "idle" : ready < services ? "warning" : "good"}>{outOf(ready, services)}</State>;
 }

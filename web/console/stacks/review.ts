@@ -21,6 +21,8 @@ export interface Draft extends Record<Source, string> {
   /** Separated by commas or spaces. */
   profiles: string;
   prune: boolean;
+  /** The label of the team that is to own the stack. */
+  owner?: string;
   /** The deployment whose files are being edited. */
   kept?: { stack: string; number: string; source: StackSource; images?: Record<string, string>; changedJobs?: string[] };
 }
@@ -153,11 +155,11 @@ async function pinImages(
   };
 }
 
-// Managers ignore the locations.
-const requestOf = (stack: StackSpec, source: StackSource | undefined, { prune }: Draft): DeployStackRequest => ({
-  stack: { ...stack, locations: undefined },
+const requestOf = (stack: StackSpec, source: StackSource | undefined, { prune, owner }: Draft): DeployStackRequest => ({
+  stack,
   source,
   prune,
+  owner: owner?.trim(),
 });
 
 function checkSize(what: string, text: string, maxBytes: number): void {

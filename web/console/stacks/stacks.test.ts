@@ -30,8 +30,8 @@ test("the stack that was planned is deployed, with the plan's fingerprint", asyn
 
   assert.deepEqual(calls, [
     ["ComposeFiles/Translate", { name: "shop", text: "services:", variables: "A=1", profiles: ["debug", "tools", "jobs"] }],
-    ["Stacks/Plan", { stack: { name: "shop" }, prune: true }],
-    ["Stacks/Deploy", { stack: { name: "shop" }, prune: true, fingerprint: "f1" }],
+    ["Stacks/Plan", { stack: TRANSLATED.stack, prune: true }],
+    ["Stacks/Deploy", { stack: TRANSLATED.stack, prune: true, fingerprint: "f1" }],
   ]);
 });
 

@@ -5,8 +5,8 @@ import { useCell } from "../api/cell";
 import { isDark } from "../frame/theme";
 import { useLibrary } from "../libraries/load";
 import { ErrorNote } from "../parts/State";
-import { clockTime } from "../parts/Time";
-import { cores, measured } from "../text/format";
+import { dateAndTime } from "../parts/Time";
+import { byteRate, bytes, measured } from "../text/format";
 import { PLOT_HEIGHT, plotOptions } from "./plotOptions";
 
 interface Props {
@@ -31,7 +31,13 @@ export function Chart({ title, times, lines, format, changes }: Props) {
   useEffect(() => {
     const element = place.current;
     if (!library || !element) return;
-    const plotted = { lines: columns.length, format, isBytes: format !== cores, changes: () => latestChanges.current, onPoint };
+    const plotted = {
+      lines: columns.length,
+      format,
+      isBytes: format === bytes || format === byteRate,
+      changes: () => latestChanges.current,
+      onPoint,
+    };
     const made = new library.Plot(plotOptions(element.clientWidth, plotted), [times, ...columns], element);
     const resizes = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height: PLOT_HEIGHT }));
     resizes.observe(element);
@@ -49,7 +55,7 @@ export function Chart({ title, times, lines, format, changes }: Props) {
   return (
     <figure class="chart">
       <figcaption>
-        <b>{pointed === undefined ? title : clockTime(new Date((times[pointed] ?? 0) * 1000))}</b>
+        <b>{pointed === undefined ? title : dateAndTime(new Date((times[pointed] ?? 0) * 1000))}</b>
         {Object.keys(lines).map((name, index) => (
           <small key={name}>
             {measured(shown(columns[index]) ?? undefined, format)} {name}

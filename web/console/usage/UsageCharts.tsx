@@ -1,14 +1,26 @@
-import type { HistoryRow, UsageSeries, UsageSeriesRequest_Of } from "@contracts";
+import type { HistoryRow, UsageSeries, UsageSeriesRequest_Of, UsageSeriesRequest_Range } from "@contracts";
 import { useMemo } from "preact/hooks";
 import { useWatch } from "../api/watch";
 import { useQuery } from "../frame/query";
 import { Choice } from "../parts/Form";
 import { Card } from "../parts/Layout";
 import { Pending } from "../parts/State";
-import { byteRate, bytes, cores } from "../text/format";
+import { byteRate, bytes, cores, rounded } from "../text/format";
 import { Chart } from "./Chart";
 
-const RANGES = { "15": "Last 15 minutes", "60": "Last hour", "360": "Last 6 hours", "1440": "Last day" };
+const RANGES = {
+  "15": "Last 15 minutes",
+  "60": "Last hour",
+  "360": "Last 6 hours",
+  "1440": "Last day",
+  "10080": "Last week",
+  "43200": "Last 30 days",
+};
+
+function seriesFor(minutes: number): UsageSeriesRequest_Range {
+  if (minutes > 1440) return "MONTH";
+  return minutes > 60 ? "DAY" : "HOUR";
+}
 
 // Keeps the last points of each column.
 function lastMinutes(series: UsageSeries, minutes: number): UsageSeries {
@@ -20,7 +32,7 @@ function lastMinutes(series: UsageSeries, minutes: number): UsageSeries {
 
 export function UsageCharts({ of, id, changes = [] }: { of: UsageSeriesRequest_Of; id?: string; changes?: HistoryRow[] }) {
   const [range, setRange] = useQuery("usage.minutes", "60");
-  const { response, error } = useWatch("Usage/Series", { of, id, range: Number(range) > 60 ? "DAY" : "HOUR" });
+  const { response, error } = useWatch("Usage/Series", { of, id, range: seriesFor(Number(range)) });
   const series = useMemo(() => response && lastMinutes(response, Number(range)), [response, range]);
   return (
     <Card title="Resource usage" actions={<Choice label="Time range" value={range} options={Object.entries(RANGES)} onChange={setRange} />}>
@@ -35,6 +47,9 @@ function Charts({ series, changes }: { series: UsageSeries; changes: HistoryRow[
   const common = { times, changes };
   return (
     <div class="charts">
+      {series.request_rate && (
+        <Chart title="Requests/s" format={rounded} lines={{ all: series.request_rate, errors: series.error_rate }} {...common} />
+      )}
       {series.cpu_cores && <Chart title="CPU" format={cores} lines={{ used: series.cpu_cores }} {...common} />}
       {series.memory_bytes && <Chart title="Memory" format={bytes} lines={{ used: series.memory_bytes }} {...common} />}
       {series.disk_read_rate && (

@@ -1,9 +1,10 @@
 import type { HistoryRow } from "@contracts";
 import type uPlot from "uplot";
 import { colorOf } from "../frame/theme";
-import { clockTime } from "../parts/Time";
+import { clockTime, dateAndTime } from "../parts/Time";
 
 export const PLOT_HEIGHT = 170;
+const DAY_SECONDS = 86_400;
 const DASH = [4, 3];
 const BINARY_STEPS = Array.from({ length: 56 }, (_, power) => 2 ** power);
 
@@ -15,6 +16,12 @@ interface Plotted {
   onPoint: (index?: number) => void;
 }
 
+function timeOf(seconds: number, step: number): string {
+  const time = new Date(seconds * 1000);
+  if (step >= DAY_SECONDS) return dateAndTime(time).slice("0000-".length, "0000-00-00".length);
+  return clockTime(time).slice(0, step < 60 ? undefined : "00:00".length);
+}
+
 export function plotOptions(width: number, { lines, format, isBytes, changes, onPoint }: Plotted): uPlot.Options {
   const [accent, fill, quiet, line, bad] = ["--accent", "--accent-wash", "--quiet", "--line", "--bad"].map(colorOf);
   const axis = { stroke: quiet, font: `11px ${getComputedStyle(document.body).fontFamily}`, ticks: { show: false } };
@@ -23,7 +30,6 @@ export function plotOptions(width: number, { lines, format, isBytes, changes, on
     { stroke: quiet, dash: DASH },
   ].slice(0, lines);
   const lowestTop = isBytes ? 1024 : 0.02;
-  const timeOf = (seconds: number, step: number) => clockTime(new Date(seconds * 1000)).slice(0, step < 60 ? undefined : "00:00".length);
   return {
     width,
     height: PLOT_HEIGHT,

@@ -71,7 +71,7 @@ internal sealed class VolumeSteps(
     private async Task<VolumeDirectory> ClaimAsync(string name, CancellationToken ct)
     {
         await Engine.CheckUnusedAsync(name, ct);
-        VolumeDirectory volume = await Engine.CreateAsync(name, ct);
+        VolumeDirectory volume = await CreateAsync(name, ct);
         return volume.TryClaim(session.OperationId) ? volume
             : throw new IOException(
                 $"it already has data in volume {name}; if that is not needed, delete it with swarmctl volume rm --node");
@@ -81,8 +81,8 @@ internal sealed class VolumeSteps(
     private async Task SetAsideAsync(string name, CancellationToken ct)
     {
         await Engine.CheckUnusedAsync(session.Volume, ct);
-        VolumeDirectory volume = await Engine.CreateAsync(session.Volume, ct);
-        await Engine.CreateAsync(name, ct);
+        VolumeDirectory volume = await CreateAsync(session.Volume, ct);
+        await CreateAsync(name, ct);
         if (!volume.TryClaim(session.OperationId))
         {
             volume.MoveDataTo(await ClaimAsync(name, ct));
@@ -90,9 +90,12 @@ internal sealed class VolumeSteps(
         }
     }
 
+    private Task<VolumeDirectory> CreateAsync(string name, CancellationToken ct) =>
+        Engine.CreateAsync(name, name == session.Volume ? session.Owner : "", ct);
+
     private async Task StageAsync(long sizeBytes, CancellationToken ct)
     {
-        _staged = await Engine.CreateAsync(session.Volume, ct);
+        _staged = await CreateAsync(session.Volume, ct);
         await BlockingWork.RunAsync(() => _staged.Stage(sizeBytes));
     }
 

@@ -91,6 +91,12 @@ internal sealed class DockerController : IController, IReachableController, IExe
         await _mounts.WriteFilesAsync(ct);
         ContainerInspectResponse container = await _creation.ProvideAsync(request, ct);
         ContainerId = container.ID;
+        if (await OwnedVolumeCheck.WhyNotAsync(_task, Engine, ct) is { } foreign)
+        {
+            await RemoveAsync(ct);
+            throw new TaskRejectedException(foreign);
+        }
+
         if (ContainerLimits.Missing(request.HostConfig!, container.HostConfig!) is { } missing)
         {
             await RemoveAsync(ct);

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Skep.Linux;
 using Skep.Specs;
+using Skep.Specs.Stacks;
 using Skep.Storage;
 using Skep.V1;
 
@@ -36,6 +37,10 @@ internal sealed class EngineVolume(JsonNode json)
     }
 
     public IdentityFile IdentityFile => new(Path.GetDirectoryName(Mountpoint) ?? "", DataDirectory);
+
+    /// <summary>The value of <see cref="OwnedVolumes.OwnerLabel"/>; empty if it has no valid one.</summary>
+    public string Owner =>
+        (string?)(json["Labels"] as JsonObject)?[OwnedVolumes.OwnerLabel] is { Length: <= StackOwners.MaxLabelChars } owner ? owner : "";
 
     private string Mountpoint => Field("Mountpoint");
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using Skep.Specs;
+using Skep.Specs.Stacks;
 using Skep.Storage;
 using Skep.V1;
 
@@ -117,9 +118,14 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
             .WaitAsync(DiskInspections.Timeout, services.Options.Time, ct);
     }
 
-    public async Task<VolumeDirectory> CreateAsync(string name, CancellationToken ct)
+    public async Task<VolumeDirectory> CreateAsync(string name, string owner, CancellationToken ct)
     {
-        await SendAsync(HttpMethod.Post, "/volumes/create", new() { ["Name"] = name }, ct);
+        var request = new JsonObject { ["Name"] = name };
+        if (owner.Length > 0)
+        {
+            request["Labels"] = new JsonObject { [OwnedVolumes.OwnerLabel] = owner };
+        }
+        await SendAsync(HttpMethod.Post, "/volumes/create", request, ct);
         return await FindAsync(name, ct) ?? throw new TaskTemporaryException($"the engine did not create volume {name}");
     }
 
@@ -165,6 +171,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     {
         DiskVolume disk = await services.Disks.RunAsync(volume.Name, volume.Inspect, ct)
             ?? new() { Name = volume.Name, Exists = true, HasData = true, Error = "its file system does not respond" };
+        disk.Owner = volume.Owner;
         disk.ForeignWriter = writers.GetValueOrDefault(volume.Name, "");
         if (_sizes.Of(volume.DataDirectory) is { } size)
         {

@@ -52,6 +52,10 @@ internal sealed partial class Autoscaler(ClusterStore store, LoadMeter meter, Ti
     private async Task<Scaled> ScaleAsync(Service service, AutoscalePolicy policy, Scaled known, CancellationToken ct)
     {
         ulong present = service.Spec.Replicated.Replicas;
+        if (service.Spec.IsStopped())
+        {
+            return known with { Rule = new(), Status = "is paused while the service is stopped" };
+        }
         if (present == 0 || service.HasUnfinishedUpdate())
         {
             return known with { Rule = new(), Status = $"is paused {(present == 0 ? "at 0 replicas" : "until the update is complete")}" };

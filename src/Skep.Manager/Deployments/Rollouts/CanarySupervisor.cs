@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Updates;
 using Skep.Manager.Routing.Routers;
+using Skep.Specs;
 using Skep.Specs.Routes;
 using Skep.Store;
 using Skep.V1;
@@ -50,6 +51,11 @@ internal sealed partial class CanarySupervisor(
 
     private async Task JudgeAsync(ServiceSnapshot seen, Service service, StoredCanary canary, CancellationToken ct)
     {
+        // A stop ends the canaries too, which is no fault of theirs.
+        if (service.Spec.StopPhase() is not null)
+        {
+            return;
+        }
         ServiceTraffic? traffic = ServiceRoutes.MayHave(service.Spec) ? trafficOf(service.Id) : null;
         bool HasCanaryRun() => seen.Tasks.Any(t => canary.Slots.Contains(t.Slot) && t.Observed() >= TaskState.Running);
         if (traffic is { IsComplete: true } or { Requests: > 0 } && !canary.InheritsBaseline

@@ -4,6 +4,7 @@ using Skep.Manager.Loops;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Why;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
@@ -86,7 +87,7 @@ internal sealed class RevisionKeeper(ClusterStore store, Func<WhySnapshot> snaps
         {
             return true;
         }
-        if (stored.Revisions[0].State == Revision.Types.State.Healthy || service.Spec.Replicated is { Replicas: 0 })
+        if (stored.Revisions[0].State == Revision.Types.State.Healthy || service.Spec.WantsNoTasks())
         {
             _watched.Remove(id);
         }

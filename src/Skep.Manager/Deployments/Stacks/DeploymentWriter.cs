@@ -53,7 +53,8 @@ internal static class DeploymentWriter
                 (spec.CalculateSize(), tx => StoredDeployments.Specs.Put(tx, StoredDeployments.SpecKeyOf(deployment, step), spec)));
         }
         writes.Enqueue((KeptDeployments.MaxBytes, tx => KeptDeployments.Set(tx, deployment, planned.Keeping.Compressed)));
-        writes.Enqueue((deployment.CalculateSize() + DeploymentHistory.MaxBytes + (planned.Directories?.CalculateSize() ?? 0), Commit));
+        int recordBytes = deployment.CalculateSize() + planned.Access.After.CalculateSize() + (planned.Directories?.CalculateSize() ?? 0);
+        writes.Enqueue((recordBytes + DeploymentHistory.MaxBytes, Commit));
         for (bool isFirst = true; writes.Count > 0; isFirst = false)
         {
             await store.UpdateAsync(tx =>
@@ -68,7 +69,7 @@ internal static class DeploymentWriter
                 {
                     writes.Dequeue().Write(tx);
                 }
-                while (writes.TryPeek(out (int Bytes, Action<WriteTransaction>) next) && tx.ChangeCount < ClusterStore.MaxChanges - 4
+                while (writes.TryPeek(out (int Bytes, Action<WriteTransaction>) next) && tx.ChangeCount < ClusterStore.MaxChanges - 5
                     && tx.SizeBytes + next.Bytes + OverheadBytes <= MaxBatchBytes);
             });
         }
@@ -81,6 +82,10 @@ internal static class DeploymentWriter
 
         void Commit(WriteTransaction tx)
         {
+            if (!planned.Access.TryWrite(tx))
+            {
+                throw Changed("the stack's volumes or grants have changed");
+            }
             StoredDeployments.Drafts.Remove(tx, deployment.Id);
             DeploymentHistory.Add(tx, planned);
             StoredDeployments.Put(tx, deployment);

@@ -26,6 +26,8 @@ internal sealed record PlannedDeployment(
     /// <summary>The new record of the stack's project directories; null if it stays.</summary>
     public StoredDirectories? Directories { get; set; }
 
+    public required AccessPlan Access { get; init; }
+
     public DeploymentKeeping Keeping { get; set; } = new();
 
     /// <summary>The number of the deployment that it returns to; 0 for none.</summary>
@@ -68,6 +70,7 @@ internal sealed class StackPlanner
         _objects = new(name, StoredDeployments.Objects(all));
         _run = new(store, fleet, cluster.Now, _scope, ct) { SpecAfter = SpecAfter };
         (_placement, _aliases) = (new(store, cluster, _scope, _run.Found), new(_objects, _scope));
+        var access = AccessPlan.Apply(store, request, _objects, _run.Found);
 
         // Admission repeats the pin, and reports its errors.
         _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())), _placement.Choose);
@@ -82,7 +85,14 @@ internal sealed class StackPlanner
             Timeout = request.Timeout ?? DefaultTimeout,
             AnyLabel = { request.AnyLabel },
         };
-        _result = new(new() { Fingerprint = _stack.Fingerprint }, deployment, previous, [], []) { RollbackOf = request.RollbackTo };
+        var plan = new StackPlan
+        {
+            Fingerprint = _stack.Fingerprint,
+            Owner = access.After.Covers(request.AnyLabel) ? access.After.Owner : "",
+            RoleLabels = { request.AnyLabel },
+            Errors = { access.Errors.All.Take(PlanLimits.MaxProblems) },
+        };
+        _result = new(plan, deployment, previous, [], []) { RollbackOf = request.RollbackTo, Access = access };
     }
 
     /// <param name="request">A request that has passed <see cref="StackLimits.Check"/>.</param>
@@ -171,13 +181,10 @@ internal sealed class StackPlanner
     private void CheckRequest()
     {
         var errors = new SpecErrors();
-        string name = _request.Stack.Name;
-        errors.AddIf(
-            name.Length is 0 or > 63 || !char.IsAsciiLetterOrDigit(name[0])
-                || !name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'),
-            "name",
-            $"invalid stack name {UserText.Quote(UserText.Short(name))}: expected 1 to 63 letters, digits, hyphens, underscores or dots, "
-            + "starting with a letter or digit");
+        if (StackLimits.WhyInvalidName(_request.Stack.Name) is { } invalid)
+        {
+            errors.Add("name", invalid);
+        }
         errors.AddIf(
             _request.Timeout is { Seconds: < 1 or > 7 * 24 * 3600 } or { Nanos: < 0 or > 999_999_999 },
             "timeout",
@@ -210,7 +217,7 @@ internal sealed class StackPlanner
     // Authorization has checked the name too, but another team's first deployment may have been committed since.
     private void CheckOwnership(SpecErrors errors)
     {
-        if (!StackOwnership.Admits(_objects.Members, _result.Previous, _request.AnyLabel))
+        if (!StackOwnership.Admits(_result.Access.Before, _objects.Members, _result.Previous, _request.AnyLabel))
         {
             errors.Add("name", StackOwnership.RefusalFor(_objects.Stack), StatusCode.PermissionDenied);
             return;

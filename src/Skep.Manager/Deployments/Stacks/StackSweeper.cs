@@ -54,6 +54,7 @@ internal sealed class StackSweeper(ClusterStore store, SemaphoreSlim gate, TimeP
             await TidyDeploymentsAsync(ct);
             await DeploymentHistory.SweepAsync(store, ct);
             await KeptDeployments.SweepAsync(store, ct);
+            await StoredAccess.SweepAsync(store, ct);
         }
         finally
         {
@@ -81,6 +82,7 @@ internal sealed class StackSweeper(ClusterStore store, SemaphoreSlim gate, TimeP
         SwarmTask task => _awaitedTasks.Contains(task.Id),
         Node => _awaitedTasks.Count > 0,
         Resource resource => resource.Kind.StartsWith("skep.deployment", StringComparison.Ordinal)
+            || SharedKinds.StackAccess.KeyOf(resource) is not null
             || StoredDeployments.LeavingNetworks.Read(resource) is not null
             || (_hasRetiredFiles && change.Kind == StoreChangeKind.Remove && ServiceRevisions.Stored.KeyOf(resource) is not null),
         Service when _hasRetiredFiles || _awaitedTasks.Count > 0 => true,

@@ -89,6 +89,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
             Services = { services.OrderBy(static s => s.Name, StringComparer.Ordinal).Select(s => ServiceList.Row(s, explainer)) },
             Deployment = deployment is null ? null : DeploymentText.Of(deployment, step => StepProgress.Of(step, cluster)),
             Volumes = { StackVolumes.Declared(request.Name, services.Select(static s => s.Service)) },
+            Pending = { new StopOrder(services.ConvertAll(static s => s.Service), deployment, cluster).Describe() },
         });
     }
 
@@ -143,6 +144,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
                     Name = name,
                     Services = (uint)services[name].Count(),
                     ReadyServices = (uint)services[name].Count(static s => s.HasConverged),
+                    StoppedServices = (uint)services[name].Count(static s => s.Service.Spec.IsStopped()),
                     Deployment = deployments.TryGetValue(name, out StoredDeployment? stored) ? DeploymentText.Summary(stored) : null,
                 }),
             },
@@ -161,9 +163,32 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         return response;
     }
 
+    public override Task<StopStackResponse> Stop(StopStackRequest request, ServerCallContext context) =>
+        ChangeAsync(() => StackStops.StopAsync(store, request, why.Digest.Snapshot()), context.CancellationToken);
+
+    public override Task<StopStackResponse> Start(GetStackRequest request, ServerCallContext context) =>
+        ChangeAsync(() => StackStops.StartAsync(store, request), context.CancellationToken);
+
+    public override Task<StackAccess> GetAccess(GetStackRequest request, ServerCallContext context)
+    {
+        StackAccess stack = store.Read(view => SharedKinds.AccessOf(view, request.Name));
+        return Task.FromResult(stack.Covers(request.AnyLabel) ? stack : new() { Name = request.Name });
+    }
+
+    public override Task<StackAccess> Grant(GrantStackRequest request, ServerCallContext context) => ChangeAsync(
+        async () =>
+        {
+            StackAccess changed = null!;
+            await store.UpdateAsync(tx => changed = StoredAccess.Grant(tx, request));
+            return changed;
+        },
+        context.CancellationToken);
+
     internal static RpcException NotFound(string stack) => Refusal.NotFound($"stack {UserText.Short(stack)} not found");
 
     internal Deployer NewDeployer() => new(store, why.Digest, new(store, PullImage), _gate, time, logger);
+
+    internal StopSequencer NewSequencer() => new(store, why.Digest, time);
 
     internal StackSweeper NewSweeper() => new(store, _gate, time, logger);
 

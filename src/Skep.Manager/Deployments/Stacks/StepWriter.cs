@@ -2,6 +2,8 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Control;
+using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Routes;
 using Skep.Specs.Stacks;
 using Skep.Specs.Validation;
@@ -123,9 +125,10 @@ internal static class StepWriter
         }
 
         // Running a job again or resuming an update must not cost the spec that a rollback returns to.
-        if (stored is { PreviousSpec: not null } && service.Spec.Equals(stored.Spec))
+        if (stored is { PreviousSpec: not null } && service.Spec.Equals(DataLabels.Copy([SkepLabels.Stopped], service.Spec, stored.Spec)))
         {
-            (service.PreviousSpec, service.PreviousSpecVersion) = (stored.PreviousSpec, stored.PreviousSpecVersion);
+            service.PreviousSpec = DataLabels.Copy([SkepLabels.Stopped], service.Spec, stored.PreviousSpec);
+            service.PreviousSpecVersion = stored.PreviousSpecVersion;
         }
         (step.ServiceId, step.SpecVersion) = (service.Id, StackObjects.SpecVersionOf(service));
 

@@ -21,6 +21,9 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
     private readonly Dictionary<string, List<LogListener>> _listeners = new(StringComparer.Ordinal);
     private CancellationTokenSource? _open;
 
+    /// <summary>Whether waiting for a node is useless. One that became unresponsive with most others stays UNKNOWN for minutes.</summary>
+    internal static bool IsSilent(Node? node) => LostTasks.IsDown(node) || NodeMessages.IsHeld(node);
+
     /// <summary>Returns a token that is cancelled when the hub stops.</summary>
     /// <exception cref="RpcException">The hub is not running.</exception>
     internal CancellationToken EnsureRunning()
@@ -202,9 +205,6 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
             subscription.AddTask(task);
         }
     }
-
-    // A node that became unresponsive with most others stays UNKNOWN for minutes.
-    private static bool IsSilent(Node? node) => LostTasks.IsDown(node) || NodeMessages.IsHeld(node);
 
     private Node? NodeOf(string nodeId) => store.Read(view => view.Get<Node>(nodeId));
 

@@ -41,6 +41,18 @@ internal sealed class LogSubscription(SubscriptionMessage message)
         }
     }
 
+    /// <summary>Why nodes have not sent everything.</summary>
+    public IReadOnlyList<string> Errors
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return [.. _errors];
+            }
+        }
+    }
+
     /// <summary>Whether the subscription includes a task.</summary>
     public bool Wants(SwarmTask task) => _taskIds.Contains(task.Id) || _serviceIds.Contains(task.ServiceId);
 

@@ -4,22 +4,24 @@ using Skep.V1;
 
 namespace Skep.Manager.Metering;
 
-/// <summary>The last hour and the last day of objects of one kind, in bounded memory. Times are Unix seconds.</summary>
+/// <summary>The last hour, day and month of objects of one kind, in bounded memory. Times are Unix seconds.</summary>
 /// <param name="maxDetailed">How many objects get short steps. Further objects get long steps, which take a ninth of the memory.</param>
 /// <param name="maxObjects">How many objects get a history at all.</param>
-internal sealed class HistoryTable(int maxDetailed, int maxObjects)
+/// <param name="metrics">How many of a sample's metrics it keeps.</param>
+internal sealed class HistoryTable(int maxDetailed, int maxObjects, bool keepsMonth = false, int metrics = UsageSample.CountOfNodes)
 {
     private const int Minute = 60;
     private const int Hour = 60 * Minute;
     private const int Day = 24 * Hour;
+    private const int Month = 30 * Day;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, History> _histories = new(StringComparer.Ordinal);
     private int _detailed;
 
-    public void Add(string id, long now, in UsageSample metrics)
+    public void Add(string id, long now, in UsageSample sample)
     {
-        if (metrics == UsageSample.None)
+        if (sample == UsageSample.None)
         {
             return;
         }
@@ -31,18 +33,20 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
                 {
                     return;
                 }
-                _histories[id] = history = new History(_detailed < maxDetailed);
+                _histories[id] = history = new History(_detailed < maxDetailed, keepsMonth, metrics);
                 _detailed += history.IsDetailed ? 1 : 0;
             }
-            history.LastHour.Add(now, metrics);
-            history.LastDay.Add(now, metrics);
+            foreach (SampleRing ring in history.Rings)
+            {
+                ring.Add(now, sample);
+            }
             history.AddedAt = now;
         }
     }
 
     /// <summary>
-    /// Visits the objects without a sample at this time, most recent first. Removes those without samples for a day, and those that the
-    /// caller does not keep.
+    /// Visits the objects without a sample at this time, most recent first. Removes those whose samples have all expired, and those that
+    /// the caller does not keep.
     /// </summary>
     public void Sweep(long now, Func<string, bool> keep)
     {
@@ -53,7 +57,7 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
         }
         foreach ((string id, History history) in silent.OrderByDescending(static pair => pair.Value.AddedAt))
         {
-            if (now - history.AddedAt > Day || !keep(id))
+            if (now - history.AddedAt > (keepsMonth ? Month : Day) || !keep(id))
             {
                 lock (_gate)
                 {
@@ -66,17 +70,16 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
     /// <summary>The sum over some objects, from the first step with a sample to the last.</summary>
     public UsageSeries Series(IEnumerable<string> ids, UsageSeriesRequest.Types.Range range, long now)
     {
-        bool isDay = range == UsageSeriesRequest.Types.Range.Day;
         lock (_gate)
         {
             List<SampleRing> rings =
-                [.. ids.Select(id => _histories.GetValueOrDefault(id)).OfType<History>().Select(h => isDay ? h.LastDay : h.LastHour)];
+                [.. ids.Select(id => _histories.GetValueOrDefault(id)?.Rings.ElementAtOrDefault((int)range)).OfType<SampleRing>()];
             if (rings.Count == 0)
             {
                 return new UsageSeries();
             }
             int step = rings.Min(static ring => ring.StepSeconds);
-            UsageSample[] points = [.. Enumerable.Repeat(UsageSample.None, (isDay ? Day : Hour) / step)];
+            UsageSample[] points = [.. Enumerable.Repeat(UsageSample.None, rings[0].SpanSeconds / step)];
             long start = ((now / step) - points.Length + 1) * step;
             foreach (SampleRing ring in rings)
             {
@@ -89,13 +92,56 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
         }
     }
 
+    public void Write(BinaryWriter writer)
+    {
+        List<KeyValuePair<string, History>> all;
+        lock (_gate)
+        {
+            all = [.. _histories];
+        }
+        writer.Write(all.Count);
+        using var copy = new MemoryStream();
+        using var toCopy = new BinaryWriter(copy);
+        foreach ((string id, History history) in all)
+        {
+            // The disk may be slow, so it is not written under the lock.
+            copy.SetLength(0);
+            lock (_gate)
+            {
+                toCopy.Write(id);
+                toCopy.Write(history.IsDetailed);
+                toCopy.Write(history.AddedAt);
+                Array.ForEach(history.Rings, ring => ring.Write(toCopy));
+            }
+            writer.Write(copy.GetBuffer().AsSpan(0, (int)copy.Length));
+        }
+    }
+
+    /// <summary>Adds what <see cref="Write"/> has written to an empty table.</summary>
+    public void Read(BinaryReader reader)
+    {
+        lock (_gate)
+        {
+            for (int left = Math.Min(reader.ReadInt32(), maxObjects); left > 0; left--)
+            {
+                string id = reader.ReadString();
+                var history = new History(reader.ReadBoolean(), keepsMonth, metrics) { AddedAt = reader.ReadInt64() };
+                Array.ForEach(history.Rings, ring => ring.Read(reader));
+                _detailed += _histories.TryAdd(id, history) && history.IsDetailed ? 1 : 0;
+            }
+        }
+    }
+
     private static UsageSeries Columns(UsageSample[] points, long start, int step)
     {
         int first = Math.Max(0, points.AsSpan().IndexOfAnyExcept(UsageSample.None));
         UsageSample[] measured = points[first..(points.AsSpan().LastIndexOfAnyExcept(UsageSample.None) + 1)];
         var s = new UsageSeries { StepSeconds = (uint)step, Times = { measured.Select((_, i) => (double)(start + ((first + i) * step))) } };
         RepeatedField<double>[] columns =
-            [s.CpuCores, s.MemoryBytes, s.DiskReadRate, s.DiskWriteRate, s.NetworkReceiveRate, s.NetworkTransmitRate];
+        [
+            s.CpuCores, s.MemoryBytes, s.DiskReadRate, s.DiskWriteRate, s.NetworkReceiveRate, s.NetworkTransmitRate, s.RequestRate,
+            s.ErrorRate,
+        ];
         foreach ((int metric, RepeatedField<double> column) in columns.Index())
         {
             if (measured.Any(point => !double.IsNaN(point[metric])))
@@ -106,13 +152,17 @@ internal sealed class HistoryTable(int maxDetailed, int maxObjects)
         return s;
     }
 
-    private sealed class History(bool isDetailed)
+    private sealed class History(bool isDetailed, bool keepsMonth, int metrics)
     {
         public bool IsDetailed { get; } = isDetailed;
 
-        public SampleRing LastHour { get; } = new(isDetailed ? UsageLimits.PeriodSeconds : 5 * Minute, Hour);
-
-        public SampleRing LastDay { get; } = new(isDetailed ? 10 * Minute : Hour, Day);
+        /// <summary>In the order of the ranges of a request.</summary>
+        public SampleRing[] Rings { get; } =
+        [
+            new(isDetailed ? UsageLimits.PeriodSeconds : 5 * Minute, Hour, metrics),
+            new(isDetailed ? 10 * Minute : Hour, Day, metrics),
+            .. keepsMonth ? [new SampleRing(isDetailed ? 2 * Hour : 12 * Hour, Month, metrics)] : (SampleRing[])[],
+        ];
 
         public long AddedAt { get; set; }
     }

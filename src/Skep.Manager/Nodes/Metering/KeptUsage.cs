@@ -26,10 +26,10 @@ internal sealed class KeptUsage
     public List<UsageRow> Rows(UsageTopRequest.Types.By by) => _rows.GetOrAdd(by, Ranking.All);
 
     /// <summary>Ends a period.</summary>
-    public void Sample()
+    public void TakeSample(Func<string, (double Requests, double Errors)?>? requestsOf = null)
     {
         Latest.Sweep();
-        History.Sample();
+        History.Sample(requestsOf ?? (static _ => null));
         _rows.Clear();
     }
 }

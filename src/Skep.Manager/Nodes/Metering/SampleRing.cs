@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Skep.Api;
 
 namespace Skep.Manager.Metering;
@@ -7,7 +8,8 @@ namespace Skep.Manager.Metering;
 /// A ring buffer of per-step means. Each mean takes two bytes, on a logarithmic scale with an error of at most 0.05%. Times are Unix
 /// seconds.
 /// </summary>
-internal sealed class SampleRing(int stepSeconds, int spanSeconds)
+/// <param name="metrics">How many of a sample's metrics it keeps.</param>
+internal sealed class SampleRing(int stepSeconds, int spanSeconds, int metrics = UsageSample.CountOfNodes)
 {
     private const ushort NotMeasured = 0;
     private const ushort Zero = 1;
@@ -16,24 +18,26 @@ internal sealed class SampleRing(int stepSeconds, int spanSeconds)
     private const int LowestExponent = -20;
     private const double CodesPerDoubling = 800;
 
-    private readonly ushort[] _codes = new ushort[spanSeconds / stepSeconds * UsageSample.Count];
+    private readonly ushort[] _codes = new ushort[spanSeconds / stepSeconds * metrics];
     private long _newest;
     private PerMetric<float> _sums;
     private PerMetric<ushort> _counts;
 
     public int StepSeconds => stepSeconds;
 
-    private int Steps => _codes.Length / UsageSample.Count;
+    public int SpanSeconds => spanSeconds;
 
-    public void Add(long time, in UsageSample metrics)
+    private int Steps => _codes.Length / metrics;
+
+    public void Add(long time, in UsageSample sample)
     {
         MoveTo(time / stepSeconds);
         Span<ushort> point = Point(_newest);
-        for (int i = 0; i < UsageSample.Count; i++)
+        for (int i = 0; i < metrics; i++)
         {
-            if (!double.IsNaN(metrics[i]))
+            if (!double.IsNaN(sample[i]))
             {
-                _sums[i] += (float)metrics[i];
+                _sums[i] += (float)sample[i];
                 _counts[i]++;
                 point[i] = Encode(_sums[i] / _counts[i]);
             }
@@ -48,8 +52,28 @@ internal sealed class SampleRing(int stepSeconds, int spanSeconds)
         {
             return UsageSample.None;
         }
-        Span<ushort> point = Point(step);
-        return new(Decode(point[0]), Decode(point[1]), Decode(point[2]), Decode(point[3]), Decode(point[4]), Decode(point[5]));
+        Span<ushort> point = stackalloc ushort[UsageSample.Count];
+        Point(step).CopyTo(point);
+        return new(
+            Decode(point[0]), Decode(point[1]), Decode(point[2]), Decode(point[3]), Decode(point[4]), Decode(point[5]), Decode(point[6]),
+            Decode(point[7]));
+    }
+
+    public void Write(BinaryWriter writer)
+    {
+        writer.Write(_newest);
+        writer.Write(MemoryMarshal.AsBytes<float>(_sums));
+        writer.Write(MemoryMarshal.AsBytes<ushort>(_counts));
+        writer.Write(MemoryMarshal.AsBytes(_codes.AsSpan()));
+    }
+
+    /// <summary>Reads what a ring of the same shape has written.</summary>
+    public void Read(BinaryReader reader)
+    {
+        _newest = reader.ReadInt64();
+        reader.ReadExactly(MemoryMarshal.AsBytes((Span<float>)_sums));
+        reader.ReadExactly(MemoryMarshal.AsBytes((Span<ushort>)_counts));
+        reader.ReadExactly(MemoryMarshal.AsBytes(_codes.AsSpan()));
     }
 
     private static ushort Encode(double mean) =>
@@ -78,7 +102,7 @@ internal sealed class SampleRing(int stepSeconds, int spanSeconds)
         (_newest, _sums, _counts) = (step, default, default);
     }
 
-    private Span<ushort> Point(long step) => _codes.AsSpan((int)((step + Steps) % Steps) * UsageSample.Count, UsageSample.Count);
+    private Span<ushort> Point(long step) => _codes.AsSpan((int)((step + Steps) % Steps) * metrics, metrics);
 
     [InlineArray(UsageSample.Count)]
     private struct PerMetric<T>

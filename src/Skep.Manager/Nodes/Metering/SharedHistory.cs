@@ -12,13 +12,13 @@ internal sealed class SharedHistory(ClusterStore store, TimeProvider time)
 
     private readonly Lock _gate = new();
 
-    public HistoryTable Cluster { get; } = new(maxDetailed: 1, maxObjects: 1);
+    public HistoryTable Cluster { get; } = new(maxDetailed: 1, maxObjects: 1, keepsMonth: true);
 
-    public HistoryTable Nodes { get; } = new(maxDetailed: 5_000, maxObjects: 20_000);
+    public HistoryTable Nodes { get; } = new(maxDetailed: 5_000, maxObjects: 20_000, keepsMonth: true);
 
-    public HistoryTable Services { get; } = new(maxDetailed: 5_000, maxObjects: 20_000);
+    public HistoryTable Services { get; } = new(maxDetailed: 5_000, maxObjects: 20_000, keepsMonth: true, UsageSample.Count);
 
-    public DateTimeOffset Since { get; } = time.GetUtcNow();
+    public DateTimeOffset Since { get; private set; } = time.GetUtcNow();
 
     /// <summary>What was added last.</summary>
     public UsageSamples Latest { get; private set; } = new();
@@ -36,6 +36,19 @@ internal sealed class SharedHistory(ClusterStore store, TimeProvider time)
             Cluster.Add(ClusterId, samples.Time, Add<Node>(Nodes, samples.Nodes, samples.Time));
             Add<Service>(Services, samples.Services, samples.Time);
         }
+    }
+
+    public void Write(BinaryWriter writer)
+    {
+        writer.Write(Since.ToUnixTimeSeconds());
+        Array.ForEach([Cluster, Nodes, Services], table => table.Write(writer));
+    }
+
+    /// <summary>Reads what <see cref="Write"/> has written, before anything is added.</summary>
+    public void Read(BinaryReader reader)
+    {
+        Since = DateTimeOffset.FromUnixTimeSeconds(reader.ReadInt64());
+        Array.ForEach([Cluster, Nodes, Services], table => table.Read(reader));
     }
 
     // Returns the sum.

@@ -1,6 +1,8 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
+using Skep.Specs;
+using Skep.Specs.Routes;
 using Skep.Store;
 using Skep.V1;
 using Of = Skep.V1.UsageSeriesRequest.Types.Of;
@@ -26,7 +28,7 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, Share
     public UsageSamples Samples => shared.Latest;
 
     /// <summary>Adds the latest metrics and drops removed objects. Calls must not overlap.</summary>
-    public void Sample()
+    public void Sample(Func<string, (double Requests, double Errors)?> requestsOf)
     {
         long now = time.GetUtcNow().ToUnixTimeSeconds();
         var samples = new UsageSamples { Time = now };
@@ -34,7 +36,7 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, Share
         {
             Put(samples.Nodes, node.Id, latest.Of(node).Used);
         }
-        SampleTasks(now, samples);
+        SampleTasks(now, samples, requestsOf);
         shared.Add(samples);
         int ended = 0;
         _tasks.Sweep(now, id => Get<SwarmTask>(id) is { } task && (UsageTotal.Runs(task) || ++ended <= MaxEndedTasks));
@@ -44,7 +46,7 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, Share
     {
         if (!System.Enum.IsDefined(request.Range))
         {
-            throw Refusal.Invalid("range must be HOUR or DAY");
+            throw Refusal.Invalid("range must be HOUR, DAY or MONTH");
         }
         (HistoryTable table, string[] ids) = Find(request.Of, request.Id, new LabelScope(request.AnyLabel));
         UsageSeries series = table.Series(ids, request.Range, time.GetUtcNow().ToUnixTimeSeconds());
@@ -55,15 +57,18 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, Share
     private (HistoryTable Table, string[] Ids) Find(Of of, string id, LabelScope scope) => of switch
     {
         Of.Cluster when scope.AllowsAll => (shared.Cluster, [SharedHistory.ClusterId]),
-        Of.Cluster => (shared.Services, store.Read(view =>
-            view.List<Service>().Where(s => scope.Allows(s.Spec?.Annotations)).Select(static s => s.Id).ToArray())),
+        Of.Cluster => (shared.Services, ServiceIds(scope.Allows)),
+        Of.Stack => (shared.Services, ServiceIds(service => StackLabels.StackOf(service) == id && scope.Allows(service))),
         Of.Node when !scope.AllowsAll => throw UsageRanking.NodesAreHidden(),
         Of.Node when Get<Node>(id) is not null => (shared.Nodes, [id]),
         Of.Service when Get<Service>(id) is { } service && scope.Allows(service.Spec?.Annotations) => (shared.Services, [id]),
         Of.Task when Get<SwarmTask>(id) is { } task && scope.Allows(Get<Service>(task.ServiceId)?.Spec?.Annotations) => (_tasks, [id]),
         Of.Node or Of.Service or Of.Task => throw Refusal.NotFound($"no {of.ToString().ToLowerInvariant()} has this id; use the full id"),
-        _ => throw Refusal.Invalid("of must be CLUSTER, NODE, SERVICE or TASK"),
+        _ => throw Refusal.Invalid("of must be CLUSTER, NODE, SERVICE, TASK or STACK"),
     };
+
+    private string[] ServiceIds(Func<Annotations?, bool> counts) =>
+        store.Read(view => view.List<Service>().Where(s => counts(s.Spec?.Annotations)).Select(static s => s.Id).ToArray());
 
     private static void Put(IDictionary<string, UsageFigures> samples, string id, UsageSample used)
     {
@@ -73,7 +78,7 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, Share
         }
     }
 
-    private void SampleTasks(long now, UsageSamples samples)
+    private void SampleTasks(long now, UsageSamples samples, Func<string, (double Requests, double Errors)?> requestsOf)
     {
         foreach (Service service in store.Read(static view => view.List<Service>().ToList()))
         {
@@ -89,7 +94,9 @@ internal sealed class UsageHistory(ClusterStore store, LatestUsage latest, Share
                 _tasks.Add(task.Id, now, used);
                 sum = sum.Plus(used);
             }
-            Put(samples.Services, service.Id, sum);
+            (double requests, double errors) =
+                (ServiceRoutes.MayHave(service.Spec) ? requestsOf(service.Id) : null) ?? (double.NaN, double.NaN);
+            Put(samples.Services, service.Id, sum with { Requests = requests, Errors = errors });
             tasks.Clear();
         }
     }

@@ -17,6 +17,9 @@ internal sealed class UsageKeeper(ClusterStore store, TimeProvider time, ILogger
 
     public SharedHistory Shared { get; } = new(store, time);
 
+    /// <summary>The requests and errors per second on a service's routes; null if they are unknown.</summary>
+    public Func<string, (double Requests, double Errors)?> RequestsOf { get; set; } = static _ => null;
+
     /// <summary>Null unless this manager is the leader.</summary>
     public KeptUsage? Kept => _kept;
 
@@ -30,7 +33,7 @@ internal sealed class UsageKeeper(ClusterStore store, TimeProvider time, ILogger
                 // Aims at the middle of the next step, so that a timer that is early or late skips none.
                 long untilNextStep = PeriodMs - (Time.GetUtcNow().ToUnixTimeMilliseconds() % PeriodMs);
                 await Task.Delay(TimeSpan.FromMilliseconds(untilNextStep + (PeriodMs / 2)), Time, ct);
-                kept.Sample();
+                kept.TakeSample(RequestsOf);
             }
         }
         finally

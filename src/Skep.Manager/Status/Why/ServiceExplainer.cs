@@ -5,6 +5,7 @@ using Skep.Manager.Orchestration.Revisions;
 using Skep.Specs;
 using Skep.Specs.Convergence;
 using Skep.Specs.Labels;
+using Skep.Specs.Notations;
 using Skep.Specs.Validation;
 using Skep.V1;
 using Kind = Skep.V1.Reason.Types.Kind;
@@ -153,9 +154,28 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     private IEnumerable<SwarmTask> AbandonedSlots(Service service) =>
         cluster.HealthOf(service).View.Slots.Where(static slot => slot.IsAbandoned).Select(static slot => slot.Task);
 
-    private IEnumerable<Reason> ServiceWideReasons(Service service, TaskCounts count) => (cluster.ScheduleOf(service) is { } schedule
-        ? ScheduleExplainer.Explain(schedule, service.Spec.Annotations.Name)
-        : ReasonsWithoutSchedule(service, count)).Concat(NotCreated(service, count));
+    private IEnumerable<Reason> ServiceWideReasons(Service service, TaskCounts count)
+    {
+        if (service.Spec.IsStopped())
+        {
+            return [OfStop(service)];
+        }
+        IEnumerable<Reason> reasons = cluster.ScheduleOf(service) is { } schedule
+            ? ScheduleExplainer.Explain(schedule, service.Spec.Annotations.Name)
+            : ReasonsWithoutSchedule(service, count);
+        return reasons.Concat(NotCreated(service, count));
+    }
+
+    private static Reason OfStop(Service service)
+    {
+        string alone = $"swarmctl service update {service.Spec.Annotations.Name} --label-rm {SkepLabels.Stopped.Name}";
+        string? stack = StackLabels.StackOf(service.Spec.Annotations);
+        if (service.Spec.StopPhase() == StoppedServices.Starting)
+        {
+            return new() { Summary = "it starts once the services that it depends on are ready", Mend = $"To start it now: {alone}" };
+        }
+        return new() { Summary = "it was stopped", Mend = stack is null ? alone : $"swarmctl stack start {ShellWords.Quote(stack)}" };
+    }
 
     private IEnumerable<Reason> ReasonsWithoutSchedule(Service service, TaskCounts count)
     {

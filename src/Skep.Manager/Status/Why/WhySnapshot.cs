@@ -117,7 +117,8 @@ internal sealed class WhySnapshot(
     /// <summary>The failures of a service; null if it has had none.</summary>
     public StoredFailures? FailuresOf(Service service) => Once(_failures, service.Id, ServiceFailures.Stored.Find);
 
-    public StoredRouteOutage? RouteOutageOf(Service service) => Once(_routeOutages, service.Id, RouteOutages.Stored.Find);
+    public StoredRouteOutage? RouteOutageOf(Service service) =>
+        service.Spec.IsStopped() ? null : Once(_routeOutages, service.Id, RouteOutages.Stored.Find);
 
     public RevisionView RevisionsOf(Service service) =>
         _revisions.GetValueOrDefault(service.Id) ?? (_revisions[service.Id] = new(store, this, service));
@@ -134,12 +135,12 @@ internal sealed class WhySnapshot(
 
     /// <summary>The crashes that make a service unstable; null if it is not. One that was scaled to zero cannot crash.</summary>
     public CrashSeries? InstabilityOf(Service service) =>
-        service.Spec.Replicated is { Replicas: 0 } ? null : ServiceFailures.Instability(FailuresOf(service));
+        service.Spec.WantsNoTasks() ? null : ServiceFailures.Instability(FailuresOf(service));
 
     /// <summary>Whether a service is global, and no node may run it.</summary>
     public bool HasNoEligibleNode(Service service)
     {
-        if (!service.Spec.IsGlobal() || TasksOf(service.Id).Any(task => task.IsWanted() && !IsLost(task)))
+        if (!service.Spec.IsGlobal() || service.Spec.IsStopped() || TasksOf(service.Id).Any(task => task.IsWanted() && !IsLost(task)))
         {
             return false;
         }

@@ -4,6 +4,7 @@ using Skep.Api;
 using Skep.Manager.Registries;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Stacks;
 using Skep.Store;
 using Skep.V1;
 
@@ -88,6 +89,10 @@ public sealed class ClusterImagesService : ClusterImages.ClusterImagesBase
 
     public override async Task<ResolveImageResponse> Resolve(ResolveImageRequest request, ServerCallContext context)
     {
+        if (request.Labels.GetValueOrDefault(StackLabels.Namespace) is { } stack)
+        {
+            _parts.Store.Read(view => SharedKinds.AccessOf(view, stack)).AddOwnerTo(request.Labels);
+        }
         if (_parts.Store.Read(view => ImagePins.Resolve(view, request.Image, request.Labels)) is { } own)
         {
             return new() { Reference = own.ToString() };

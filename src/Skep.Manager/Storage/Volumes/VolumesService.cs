@@ -8,6 +8,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Pins;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Stacks;
 using Skep.Store;
 using Skep.V1;
 using static Skep.Manager.Volumes.VolumeLookup;
@@ -86,6 +87,10 @@ public sealed partial class VolumesService(
         {
             await CheckPinnedCopyAsync(volume, copies[0]);
         }
+        foreach (StoredVolumeCopy copy in request.Owner.Length > 0 ? copies : [])
+        {
+            await CheckOwnerAsync(volume.Name, copy, request.Owner);
+        }
         string?[] failures = await Task.WhenAll(copies.Select(c => DeleteAsync(volume.Name, c, context.CancellationToken)));
         await WriteAsync(tx =>
         {
@@ -96,6 +101,10 @@ public sealed partial class VolumesService(
                     .Where((copy, i) => (failures[i] is null || request.Force) && !HasTask(tx, volume.Name, copy.NodeId))
                     .Aggregate(current, static (record, copy) => record.Without(copy.NodeId));
                 StoredVolumes.PutAndSuspendIfEmpty(tx, rest, "the volume was removed");
+                if (rest.Copies.Count == 0)
+                {
+                    Disown(tx, volume.Name);
+                }
             }
         });
         await ForgetOnNodesAsync(volume.Name, copies.Where((_, i) => failures[i] is null || request.Force));
@@ -105,6 +114,20 @@ public sealed partial class VolumesService(
             : throw Refusal.Precondition(
                 $"{string.Join("; ", left.Take(MaxFailuresShown))}. Try again later, or run 'docker volume rm {volume.Name}' on that node "
                 + "and then repeat this command with --force");
+    }
+
+    // Whoever uses the name next must not find a stack's operators in the volume.
+    private static void Disown(WriteTransaction tx, string volume)
+    {
+        foreach (StackAccess stack in OwnedVolumes.PossibleOwnersOf(volume).Select(name => SharedKinds.AccessOf(tx, name)))
+        {
+            if (stack.Owns(volume))
+            {
+                stack.CheckedVolumes.Remove(volume);
+                stack.TrustedVolumes.Remove(volume);
+                SharedKinds.StackAccess.Put(tx, SharedKinds.KeyOfStack(stack.Name), stack);
+            }
+        }
     }
 
     // Otherwise the next service with this name would adopt the copy, until the node reports again.
@@ -130,6 +153,18 @@ public sealed partial class VolumesService(
         Node? node = store.Read(view => view.Get<Node>(nodeId));
         bool canRespond = !TaskFacts.IsUnreachable(node) && node!.Supports(Feature.VolumeIdentities) && NamedVolumes.IsValid(volume);
         return canRespond ? await InspectOnNode(node!, volume, CancellationToken.None) : null;
+    }
+
+    // A machine that has joined later may have other data under a team's name.
+    private async Task CheckOwnerAsync(string volume, StoredVolumeCopy copy, string owner)
+    {
+        DiskVolume? found = await InspectAsync(copy.NodeId, volume);
+        if (found is null || (found.Exists && found.Owner != owner))
+        {
+            throw Refusal.Precondition(
+                $"node {store.Read(view => NameOf(view, copy))} has not confirmed that its volume {volume} was created for "
+                + $"{UserText.Short(owner)}: ask an operator of the whole cluster to delete it");
+        }
     }
 
     // Users delete an old copy because they believe that a newer one exists.

@@ -32,12 +32,19 @@ internal static class ServiceData
         return isWanted && HostBinds.HasOneWriter(service.Spec) && FinalizedRelease.Has(view, Feature.FoundData);
     }
 
-    /// <summary>Sets one of the <see cref="DataLabels"/>. This is no update: the spec's version stays, and no task is replaced.</summary>
-    public static void SetLabel(WriteTransaction tx, Service service, ServiceLabel label, string value)
+    /// <summary>Sets a label that describes the present. This is no update: the spec's version stays, and no task is replaced.</summary>
+    /// <param name="value">Null removes the label.</param>
+    public static void SetLabel(WriteTransaction tx, Service service, ServiceLabel label, string? value)
     {
         Service changed = service.Clone();
-        changed.Spec.Annotations.Labels[label.Name] = value;
-        changed.PreviousSpec?.Annotations.Labels[label.Name] = value;
+        foreach (ServiceSpec spec in ((ServiceSpec?[])[changed.Spec, changed.PreviousSpec]).OfType<ServiceSpec>())
+        {
+            spec.Annotations.Labels.Remove(label.Name);
+            if (value is not null)
+            {
+                spec.Annotations.Labels[label.Name] = value;
+            }
+        }
         tx.Update(changed);
     }
 

@@ -73,6 +73,9 @@ internal sealed class FoundVolumes
             node.Supports(Feature.VolumeIdentities) && _byNode.GetValueOrDefault(node.Id) is { IsTruncated: false };
     }
 
+    /// <summary>Whether any node has a volume, even an empty one.</summary>
+    public bool Has(string volume) => _byName.ContainsKey(volume);
+
     public DiskVolume? On(string nodeId, string volume) => _byName.GetValueOrDefault(volume)?.GetValueOrDefault(nodeId);
 
     /// <summary>The anonymous volumes with data that Docker Compose has had, by the name that their service gets in a stack.</summary>

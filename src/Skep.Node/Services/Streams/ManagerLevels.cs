@@ -1,5 +1,6 @@
 using Skep.Api;
 using Skep.Manager;
+using Skep.Store;
 using Skep.Store.Durability;
 using Skep.Store.Members;
 using Skep.Streams.Metadata;

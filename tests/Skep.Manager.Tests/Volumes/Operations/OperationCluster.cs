@@ -7,6 +7,7 @@ using Skep.Manager.Scheduling;
 using Skep.Manager.Tests.Support;
 using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
+using Skep.Store;
 using Skep.V1;
 using StepAction = Skep.V1.VolumeStep.Types.Action;
 

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Manager.Connections;
 using Skep.Manager.Tests.Orchestration;
 using Skep.Manager.VolumeOperations;
 using Skep.V1;

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Skep.Manager.Connections;
 using Skep.Manager.VolumeOperations;
 using Skep.Specs;
 using Skep.V1;

@@ -7,6 +7,7 @@ using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
+using Skep.Store;
 using Skep.V1;
 using UpdateOrder = Docker.Swarmkit.V1.UpdateConfig.Types.UpdateOrder;
 

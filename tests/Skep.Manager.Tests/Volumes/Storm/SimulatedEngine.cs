@@ -94,7 +94,7 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
 
     public Task<VolumeDirectory?> FindAsync(string name, CancellationToken ct) => throw new NotSupportedException();
 
-    public Task<VolumeDirectory> CreateAsync(string name, CancellationToken ct) => throw new NotSupportedException();
+    public Task<VolumeDirectory> CreateAsync(string name, string owner, CancellationToken ct) => throw new NotSupportedException();
 
     public Task CheckUnusedAsync(string name, CancellationToken ct) => throw new NotSupportedException();
 

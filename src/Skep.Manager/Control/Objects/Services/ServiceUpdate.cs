@@ -52,7 +52,8 @@ internal static class ServiceUpdate
 
         // Until a task has started on another node, a rollback returns to the one that has the directory.
         bool isPinned = HostBinds.NodeOf(service.Spec) is not null;
-        service.PreviousSpec = DataLabels.Copy(isPinned ? [SkepLabels.ImageVolumes] : DataLabels.All, spec, service.Spec);
+        IReadOnlyList<ServiceLabel> ofData = isPinned ? [SkepLabels.ImageVolumes] : DataLabels.All;
+        service.PreviousSpec = DataLabels.Copy([.. ofData, SkepLabels.Stopped], spec, service.Spec);
         service.PreviousSpecVersion = service.SpecVersion;
         service.Spec = spec;
         service.SpecVersion = specVersion;

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using Google.Protobuf;
 using Skep.Api;
 using Skep.Manager.Connections;
+using Skep.Specs.Stacks;
 using Skep.Store;
 using Skep.V1;
 
@@ -12,9 +13,7 @@ namespace Skep.Manager.VolumeOperations;
 /// <summary>A session with a node's agent. It travels like a connection to a task, with the leader as the client.</summary>
 internal sealed class NodeVolumeSession : IVolumeSession
 {
-    // A gRPC message starts with a compression flag and its length.
-    private const int HeaderBytes = 5;
-    private const int MaxFrameBytes = 2 * 1024 * 1024;
+    private const int HeaderBytes = AgentFrames.HeaderBytes;
 
     // During a step, the agent sends a heartbeat every 2 s.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
@@ -22,17 +21,14 @@ internal sealed class NodeVolumeSession : IVolumeSession
 
     private readonly ConnectionBroker _broker;
     private readonly TaskConnection _connection;
-    private readonly Stream _responses;
+    private readonly AgentFrames _responses;
     private readonly string _node;
     private readonly TimeProvider _time;
-    private byte[] _buffer = new byte[HeaderBytes];
 
     private NodeVolumeSession(ConnectionBroker broker, TaskConnection connection, Pipe responses, string node, TimeProvider time)
     {
-        (_broker, _connection, _responses, _node, _time) = (broker, connection, responses.Reader.AsStream(), node, time);
-
-        // However the agent's call ends, its frames are read first: the last may have the reason.
-        _ = connection.Ended.ContinueWith(_ => responses.Writer.Complete(), TaskScheduler.Default);
+        (_broker, _connection, _node, _time) = (broker, connection, node, time);
+        _responses = new(connection, responses, Timeout, time);
     }
 
     public static async Task<IVolumeSession> OpenAsync(
@@ -42,6 +38,9 @@ internal sealed class NodeVolumeSession : IVolumeSession
             pauseWriterThreshold: 8 * VolumeBackups.ChunkBytes,
             resumeWriterThreshold: 4 * VolumeBackups.ChunkBytes,
             minimumSegmentSize: VolumeBackups.ChunkBytes));
+
+        request.Owner = store.Read(view => OwnedVolumes.PossibleOwnersOf(request.Volume).Select(stack => SharedKinds.AccessOf(view, stack))
+            .Where(stack => stack.CheckedVolumes.Contains(request.Volume)).Select(OwnedVolumes.MarkOf).FirstOrDefault(""));
 
         // After an election, agents need a moment to find the leader.
         for (long began = time.GetTimestamp(); ; await Task.Delay(ConnectInterval, time, ct))
@@ -121,7 +120,7 @@ internal sealed class NodeVolumeSession : IVolumeSession
     {
         while (true)
         {
-            switch (await ReadAsync(ct))
+            switch (await _responses.ReadAsync(_node, ct))
             {
                 case { End: { } end }:
                     throw new IOException($"node {_node}: {end.Error}");
@@ -131,29 +130,6 @@ internal sealed class NodeVolumeSession : IVolumeSession
                     await output(data, ct);
                     break;
             }
-        }
-    }
-
-    private async ValueTask<TaskFrame> ReadAsync(CancellationToken ct)
-    {
-        using var timeout = new CancellationTokenSource(Timeout, _time);
-        using CancellationTokenRegistration link = ct.Register(timeout.Cancel);
-        try
-        {
-            await _responses.ReadExactlyAsync(_buffer.AsMemory(0, HeaderBytes), timeout.Token);
-            int size = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(1)) is >= 0 and <= MaxFrameBytes and var length ? length
-                : throw new IOException($"node {_node} sent an invalid response");
-            _buffer = size > _buffer.Length ? new byte[size] : _buffer;
-            await _responses.ReadExactlyAsync(_buffer.AsMemory(0, size), timeout.Token);
-            return TaskFrame.Parser.ParseFrom(_buffer.AsSpan(0, size));
-        }
-        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
-        {
-            throw new NodeLostException($"node {_node} did not respond for {Timeout.TotalSeconds} s", e);
-        }
-        catch (EndOfStreamException e)
-        {
-            throw new NodeLostException($"the connection to node {_node} was lost", e);
         }
     }
 }

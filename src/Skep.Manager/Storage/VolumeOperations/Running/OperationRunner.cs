@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
+using Skep.Manager.Connections;
 using Skep.Store;
 using Skep.V1;
 using Stage = Skep.V1.VolumeHold.Types.Stage;

@@ -49,7 +49,7 @@ internal static class ServiceRevisions
     /// <summary>A copy of a spec without what scaling, restarts, registry logins and pins change.</summary>
     public static ServiceSpec Comparable(ServiceSpec spec)
     {
-        ServiceSpec copy = DataLabels.CopyTo(spec, source: null).Clone();
+        ServiceSpec copy = WithoutPresentState(spec).Clone();
         copy.Replicated?.Replicas = 0;
         copy.Task?.ForceUpdate = 0;
         copy.Task?.Container?.PullOptions = null;
@@ -127,10 +127,13 @@ internal static class ServiceRevisions
         record.Revisions.Insert(0, revision);
         if (service.Spec.CalculateSize() <= MaxSpecBytes)
         {
-            Specs.Put(tx, KeyOf(service.Id, revision), DataLabels.CopyTo(service.Spec, source: null));
+            Specs.Put(tx, KeyOf(service.Id, revision), WithoutPresentState(service.Spec));
         }
         return same?.State == State.Healthy;
     }
+
+    private static ServiceSpec WithoutPresentState(ServiceSpec spec) =>
+        DataLabels.Copy([.. DataLabels.All, SkepLabels.Stopped], source: null, spec);
 
     private static string KeyOf(string serviceId, Revision revision) => FormattableString.Invariant($"{serviceId}.{revision.Number}");
 }

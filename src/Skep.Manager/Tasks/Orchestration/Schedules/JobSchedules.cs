@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Schedules;
 using Skep.Store;
@@ -30,7 +31,7 @@ internal static class JobSchedules
         {
             state.ClearClonedSpecVersion();
         }
-        bool isSuspended = state.HasClonedSpecVersion || service.Spec.ReplicatedJob?.TotalCompletions == 0;
+        bool isSuspended = state.HasClonedSpecVersion || service.Spec.ReplicatedJob?.TotalCompletions == 0 || service.Spec.IsStopped();
         (string, string, bool) settings = (expression, labels[SkepLabels.TimeZone] ?? "", isSuspended);
         if (settings != (state.Schedule, state.TimeZone, state.Suspended))
         {

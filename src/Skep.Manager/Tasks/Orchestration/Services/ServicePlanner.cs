@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs;
 
 namespace Skep.Manager.Orchestration;
 
@@ -19,6 +20,13 @@ internal static class ServicePlanner
         if (snapshot.Service is null or { PendingDelete: true })
         {
             Remove(plan);
+            return plan;
+        }
+        if (snapshot.Service.Spec?.IsStopped() == true)
+        {
+            RemoveTasks(plan);
+            memory.ForgetRestarts();
+            memory.IsUpToDate = false;
             return plan;
         }
         switch (snapshot.Service.Spec?.ModeCase)
@@ -43,6 +51,15 @@ internal static class ServicePlanner
     // last task.
     private static void Remove(ServicePlan plan)
     {
+        RemoveTasks(plan);
+        if (plan.Snapshot is { Service: not null, Tasks.Count: 0 })
+        {
+            plan.RemoveService();
+        }
+    }
+
+    private static void RemoveTasks(ServicePlan plan)
+    {
         foreach (SwarmTask task in plan.Snapshot.Tasks)
         {
             plan.Move(new(task), TaskState.Remove);
@@ -50,10 +67,6 @@ internal static class ServicePlanner
         if (plan.Snapshot.Rebalance is { } rebalance)
         {
             plan.EndRebalance(rebalance);
-        }
-        if (plan.Snapshot is { Service: not null, Tasks.Count: 0 })
-        {
-            plan.RemoveService();
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
+using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
@@ -97,7 +98,8 @@ internal static class Canaries
     // Restarts and a rollback must not use the spec of an update that has not completed.
     private static void KeepPreviousSpec(Service stored, Service service)
     {
-        service.PreviousSpec = new(stored.PreviousSpec) { Replicated = service.Spec.Replicated.Clone() };
+        var previous = new ServiceSpec(stored.PreviousSpec) { Replicated = service.Spec.Replicated.Clone() };
+        service.PreviousSpec = DataLabels.Copy([SkepLabels.Stopped], service.Spec, previous);
         service.PreviousSpecVersion = stored.PreviousSpecVersion;
     }
 

@@ -1,9 +1,8 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
-using Skep.Store;
 
-namespace Skep.Manager;
+namespace Skep.Store;
 
 /// <summary>
 /// The release that has created the cluster, or whose upgrade was finalized. What earlier managers would ignore begins only then, because

@@ -1,6 +1,6 @@
 using Skep.V1;
 
-namespace Skep.Compose.Translation;
+namespace Skep.Specs.Stacks;
 
 /// <summary>Finds the line of a compose file that a problem in a plan is about.</summary>
 public static class StackLocations
@@ -12,10 +12,10 @@ public static class StackLocations
     public static string? Of(StackSpec stack, string kind, string name, string field) =>
         KeysOf(kind, name, field).Select(key => stack.Locations.GetValueOrDefault(key)).FirstOrDefault(static at => at is not null);
 
-    internal static string KeyOf(string kind, string name, string field) => field.Length == 0 ? $"{kind}/{name}" : $"{kind}/{name}/{field}";
+    public static string KeyOf(string kind, string name, string field) => field.Length == 0 ? $"{kind}/{name}" : $"{kind}/{name}/{field}";
 
     /// <summary>The keys of a field and of all that enclose it, the most specific first.</summary>
-    internal static IEnumerable<string> KeysOf(string kind, string name, string field)
+    public static IEnumerable<string> KeysOf(string kind, string name, string field)
     {
         for (; field.Length > 0; field = field[..Math.Max(0, field.LastIndexOfAny(['.', '[']))])
         {

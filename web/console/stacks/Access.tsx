@@ -1,0 +1,69 @@
+import { call } from "../api/client";
+import { useWatch } from "../api/watch";
+import { ask } from "../frame/Dialog";
+import { swarmctl } from "../parts/Command";
+import { Field } from "../parts/Form";
+import { Card } from "../parts/Layout";
+import { Table } from "../parts/Table";
+import { visible } from "../text/format";
+import { useRights } from "../users/permissions";
+
+/** The stack's owner and grants. A leader of an earlier release has neither. */
+export function Access({ name }: { name: string }) {
+  const canGrant = useRights().has("ADMINISTRATOR");
+  const access = useWatch("Stacks/GetAccess", { name }).response;
+  if (!access || !(canGrant || access.owner || access.grants)) return null;
+  return (
+    <Card title="Access" actions={canGrant && <button onClick={() => grant(name, !access.owner)}>Grant</button>}>
+      {access.owner && (
+        <p>
+          The stack belongs to <code>{visible(access.owner)}</code>.
+        </p>
+      )}
+      <Table
+        rows={access.grants}
+        keyOf={(granted) => granted}
+        empty="It has no grants. A refused deployment names those that it needs."
+        columns={[
+          ["Grant", (granted) => <code>{visible(granted)}</code>, "wide"],
+          ["Actions", (granted) => canGrant && <button onClick={() => revoke(name, granted)}>Revoke</button>, "buttons"],
+        ]}
+      />
+    </Card>
+  );
+}
+
+function grant(name: string, needsOwner: boolean) {
+  ask({
+    title: `Grant options to the stack ${name}`,
+    body: (
+      <>
+        <p>Its operators can then use them with any image. Many host options give control of the node, and on a manager of the cluster.</p>
+        <Field label="Grants" name="grants" type="lines" hint="One per line, such as uses=streams or bind=/srv/certs:ro." />
+        {needsOwner && <Field label="Owner" name="owner" hint="The label of a team, such as team=shop." isOptional />}
+      </>
+    ),
+    submit: "Grant",
+    run(entries) {
+      const add = entries
+        .text("grants")
+        .split("\n")
+        .map((line) => line.trim())
+        .filter(Boolean);
+      return call("Stacks/Grant", { name, add, owner: needsOwner ? entries.text("owner").trim() : undefined });
+    },
+    done: "Granted.",
+  });
+}
+
+function revoke(name: string, granted: string) {
+  ask({
+    title: `Revoke ${visible(granted)}?`,
+    body: <p>Services that use it keep running, but the stack's operators can no longer change them.</p>,
+    command: swarmctl("stack", "revoke", name, granted),
+    submit: "Revoke",
+    isDangerous: true,
+    run: () => call("Stacks/Grant", { name, revoke: [granted] }),
+    done: "Revoked.",
+  });
+}

@@ -10,7 +10,7 @@ public sealed partial class Help_of_the_daemon
     [Fact]
     public async Task Groups_the_flags() => Assert.Equal(
         "Node, Cluster, Network, Runtime, Console, Coordination (ZooKeeper), Streams (Kafka), Offers (Mesos), HTTP router, Metrics, "
-        + "Recovery, SwarmKit Compatibility, Global",
+        + "Logs of Tasks, Recovery, SwarmKit Compatibility, Global",
         string.Join(", ", Heading().Matches(await HelpAsync()).Select(static heading => heading.Groups[1].Value)));
 
     [Theory]

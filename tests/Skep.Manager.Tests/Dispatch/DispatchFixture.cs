@@ -46,12 +46,15 @@ internal sealed class DispatchFixture : IAsyncDisposable
 
     public async Task StartAsync()
     {
-        Dispatcher.Start();
-
         // As it starts, this loop makes all open streams send at once. A test's streams must be opened after that.
-        using NodeFeed probe = Dispatcher.Feeds.Router.Open(Manager);
-        Dispatcher.Feeds.Start();
-        await probe.WaitAsync(CancellationToken.None).Within("the feeds start");
+        using (NodeFeed probe = Dispatcher.Feeds.Router.Open(Manager))
+        {
+            Dispatcher.Feeds.Start();
+            await probe.WaitAsync(CancellationToken.None).Within("the feeds start");
+        }
+
+        // The dispatcher would take an open probe for an agent.
+        Dispatcher.Start();
         await Dispatcher.UntilRunningAsync(CancellationToken.None).Within("the dispatcher starts");
     }
 

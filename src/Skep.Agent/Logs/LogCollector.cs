@@ -68,7 +68,7 @@ internal sealed class LogCollector(
     /// <summary>Makes <see cref="RunAsync"/> read the rest and end.</summary>
     public void NoteEnd() => _ended.TrySetResult();
 
-    /// <summary>Like <see cref="NoteEnd"/>, but it no longer waits for a failure to pass.</summary>
+    /// <summary>Like <see cref="NoteEnd"/>, but it makes at most two more attempts, without a delay.</summary>
     public void NoteRemoval()
     {
         _ended.TrySetResult();

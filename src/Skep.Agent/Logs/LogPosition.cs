@@ -24,7 +24,7 @@ internal sealed class LogOverlap(LogPosition position)
     private bool _isFirst = true;
     private bool _hasEnded = position.IsStart;
 
-    /// <summary>Whether the runtime no longer had the line at the position, so that others may be missing too.</summary>
+    /// <summary>Whether the runtime lacks the line at the position, so that others may be missing too.</summary>
     public bool HasGap { get; private set; }
 
     /// <summary>Takes the next line, and returns whether it is new.</summary>

@@ -106,8 +106,9 @@ internal sealed partial class TrafficProcess
         RunningProcess next = await StartAsync(ct);
         try
         {
-            await SendAsync(next, wholeTable, outlivesDaemon: false, ct);
-            await SendAsync(next, [new()], options.OutlivesDaemon(), ct);
+            // It has clients before it has responded, so a daemon that stops now completes the handover. Each call has a timeout.
+            await SendAsync(next, wholeTable, outlivesDaemon: false, CancellationToken.None);
+            await SendAsync(next, [new()], options.OutlivesDaemon(), CancellationToken.None);
             File.Move(PathOf(TrafficSocket.NextFileName), PathOf(TrafficSocket.FileName), overwrite: true);
         }
         catch
@@ -122,7 +123,7 @@ internal sealed partial class TrafficProcess
         if (previous is not null)
         {
             _draining = previous;
-            await previous.RetireAsync(ct);
+            await previous.RetireAsync(CancellationToken.None);
             _drained = previous.UntilDrainedAsync(ct);
         }
     }

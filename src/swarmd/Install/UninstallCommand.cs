@@ -22,9 +22,9 @@ internal static class UninstallCommand
     // The daemon's own entries in the state directory, which may also contain the user's files.
     private static readonly string[] StateFiles =
     [
-        "certificates", "cloned", "manager-addresses", "managers-given-up", "packages", "processes", "raft", "raft-member", "restoring",
-        "state.json", "streams", "supervisor.lock", "supervisor.log", "supervisor.sock", "swarmd.lock",
-        "router-certificates", "traffic.next.sock", "traffic.sock", "upgrade", "worker",
+        "certificates", "cloned", "images", "incidents", "manager-addresses", "managers-given-up", "packages", "processes", "raft",
+        "raft-member", "restoring", "router-certificates", "state.json", "streams", "supervisor.lock", "supervisor.log", "supervisor.sock",
+        "swarmd.lock", "traffic.next.sock", "traffic.sock", "upgrade", "usage-history", "worker",
     ];
 
     public static Command Make(Func<Func<CancellationToken, Task>, CancellationToken, Task<int>> run)

@@ -102,9 +102,11 @@ public sealed class Changes_of_services(ThreeNodes nodes) : IClassFixture<ThreeN
         SkepCluster c = await nodes.GetAsync();
         (await c.CtlWithInputAsync("s3cret-of-the-hive", "secret", "create", "pass")).Ok.ToString();
         (await c.CtlWithInputAsync("listen=1", "config", "create", "conf")).Ok.ToString();
+
+        // In capitals, because the node keeps what a task logs.
         await c.CreateAsync(
             "reader",
-            "cat /run/secrets/pass /run/secrets/listen.conf; echo; exec sleep 100000",
+            "cat /run/secrets/pass /run/secrets/listen.conf | tr a-z A-Z; echo; exec sleep 100000",
             "--secret",
             "pass",
             "--config",
@@ -114,7 +116,7 @@ public sealed class Changes_of_services(ThreeNodes nodes) : IClassFixture<ThreeN
         await Wait.Until(
             "the task shows what it was given",
             async () => (said = await c.OkAsync("service", "logs", "reader")).Contains(
-                "s3cret-of-the-hivelisten=1", StringComparison.Ordinal),
+                "S3CRET-OF-THE-HIVELISTEN=1", StringComparison.Ordinal),
             () => Task.FromResult(said));
 
         Assert.DoesNotContain(

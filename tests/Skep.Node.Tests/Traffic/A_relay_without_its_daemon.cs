@@ -29,6 +29,18 @@ public sealed class A_relay_without_its_daemon
     }
 
     [Fact]
+    public async Task Serves_a_container_that_the_daemon_has_confirmed_but_not_yet_listed()
+    {
+        _clients.Set(new());
+        _daemon = static _ => Task.FromResult<RelayClient?>(Known);
+        await FindAsync(Address);
+
+        _daemon = static _ => throw new IOException("swarmd is stopped");
+
+        Assert.Equal(Known, await FindAsync(Address));
+    }
+
+    [Fact]
     public async Task Does_not_serve_the_next_container_at_the_address_of_one_that_has_ended()
     {
         _isRunning = false;

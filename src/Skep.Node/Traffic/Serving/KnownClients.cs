@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Runtime.InteropServices;
 using Skep.Linux;
@@ -6,8 +7,8 @@ using Skep.V1;
 namespace Skep.Node.Traffic.Serving;
 
 /// <summary>
-/// Finds the task that has an address. The daemon asks the engine, which knows best. While it cannot, its last list counts, but only for
-/// containers that still run, because the engine gives the address of an ended container to the next one. Thread-safe.
+/// Finds the task that has an address. The daemon asks the engine, which knows best. While it cannot, its last list and its responses since
+/// then count, but only for containers that still run, because the engine gives an ended container's address to the next one. Thread-safe.
 /// </summary>
 /// <param name="askDaemon">Throws <see cref="IOException"/> if the daemon or the engine is stopped.</param>
 internal sealed class KnownClients(
@@ -16,15 +17,15 @@ internal sealed class KnownClients(
     /// <summary>How long a known client waits for a daemon that may be frozen.</summary>
     public static readonly TimeSpan DaemonTimeout = TimeSpan.FromSeconds(1);
 
-    private volatile Dictionary<string, RelayClient> _byAddress = [];
+    private volatile ConcurrentDictionary<string, RelayClient> _byAddress = [];
 
     /// <summary>Whether a process exists, also one of another user that /proc hides.</summary>
     public static bool IsRunning(int processId) =>
         processId > 0 && (Libc.Kill(processId, signal: 0) == 0 || Marshal.GetLastPInvokeError() == Libc.EPERM);
 
-    public void Set(RelayClients list) => _byAddress = list.Clients
-        .SelectMany(static client => client.Addresses.Select(address => (address, client)))
-        .DistinctBy(static pair => pair.address).ToDictionary();
+    public void Set(RelayClients list) => _byAddress = new(list.Clients
+        .SelectMany(static client => client.Addresses.Select(address => KeyValuePair.Create(address, client)))
+        .DistinctBy(static pair => pair.Key));
 
     /// <summary>Null if no task with <c>skep.uses</c> has the address.</summary>
     /// <exception cref="IOException">That is not known.</exception>
@@ -32,7 +33,7 @@ internal sealed class KnownClients(
     {
         if (_byAddress.GetValueOrDefault($"{address}") is not { } known || !isRunning(known.ProcessId))
         {
-            return await askDaemon(address, ct);
+            return await AskAndRememberAsync(address, ct);
         }
         using var timeout = new CancellationTokenSource(DaemonTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
@@ -44,5 +45,16 @@ internal sealed class KnownClients(
         {
             return isRunning(known.ProcessId) ? known : null;
         }
+    }
+
+    // The list lacks a task in its first second.
+    private async Task<RelayClient?> AskAndRememberAsync(IPAddress address, CancellationToken ct)
+    {
+        RelayClient? client = await askDaemon(address, ct);
+        if (client is not null)
+        {
+            _byAddress[$"{address}"] = client;
+        }
+        return client;
     }
 }

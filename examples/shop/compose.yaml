@@ -1,5 +1,11 @@
 name: shop
 
+x-skep:
+  topics: [orders]
+  backup:
+    repository: ${SHOP_REPOSITORY:-} # none, unless you name one
+    schedule: "30 3 * * *"
+
 x-app: &app
   build: app
   image: honey-shop

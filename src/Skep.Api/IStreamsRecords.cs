@@ -5,6 +5,9 @@ namespace Skep.Api;
 /// <summary>Backs up and restores topics on the leader, one operation at a time. A failure is an <see cref="IOException"/>.</summary>
 public interface IStreamsRecords
 {
+    /// <summary>Fails if a backup could not begin.</summary>
+    Task CheckAsync(StreamsSelection selection, CancellationToken ct);
+
     /// <returns>Warnings.</returns>
     Task<List<string>> BackUpAsync(StreamsSelection selection, Stream output, CancellationToken ct);
 

@@ -15,6 +15,15 @@ public static class VolumeBackups
     /// <summary>The size of a message with a volume's data.</summary>
     public const int ChunkBytes = 64 * 1024;
 
+    private const string StackPrefix = "_stack.";
+
+    /// <summary>The name that stands for a whole stack.</summary>
+    public static string OfStack(string stack) => StackPrefix + stack;
+
+    /// <summary>The stack that a name stands for, or null.</summary>
+    public static string? StackOf(string volume) =>
+        volume.StartsWith(StackPrefix, StringComparison.Ordinal) ? volume[StackPrefix.Length..] : null;
+
     /// <summary>Whether the leader reads the data, instead of a volume's node.</summary>
     public static bool IsOnLeader(string volume) => volume is Cluster or Streams;
 
@@ -23,6 +32,7 @@ public static class VolumeBackups
     {
         Cluster => "the cluster",
         Streams => "the topics",
+        _ when StackOf(volume) is { } stack => $"stack {UserText.Short(stack)}",
         _ => $"volume {UserText.Short(volume)}",
     };
 
@@ -31,6 +41,7 @@ public static class VolumeBackups
     {
         Cluster => "swarmctl cluster backup --now",
         Streams => "swarmctl streams backup",
+        _ when StackOf(volume) is { } stack => $"swarmctl stack backup {stack}",
         _ => $"swarmctl volume backup {volume}",
     };
 

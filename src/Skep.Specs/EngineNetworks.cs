@@ -17,7 +17,8 @@ public static class EngineNetworks
     /// <summary>The engine's default bridge.</summary>
     public const string Bridge = "bridge";
 
-    private const string None = "none";
+    /// <summary>No network.</summary>
+    public const string None = "none";
 
     /// <summary>Whether a network represents the host's own network.</summary>
     public static bool IsHost(Network? network) => Has(network) && network!.Spec.Annotations.Name == Host;

@@ -37,6 +37,43 @@ public static class SpecReferences
     }
 #pragma warning restore CS0612
 
+    /// <summary>Replaces each reference with a name, in the fields for both the name and the ID. The spec is changed in place.</summary>
+    /// <param name="nameOf">Gets the type of the object, and its ID or name.</param>
+    public static void ReplaceWithNames(ServiceSpec spec, Func<System.Type, string, string> nameOf)
+    {
+        foreach (NetworkAttachmentConfig attachment in NetworksOf(spec))
+        {
+            attachment.Target = nameOf(typeof(Network), attachment.Target);
+        }
+        ProcessSpec? process = ProcessRuntime.Of(spec.Task)?.Clone();
+        foreach (SecretReference secret in spec.Task?.Container?.Secrets ?? process?.Secrets ?? [])
+        {
+            secret.SecretId = secret.SecretName = nameOf(typeof(Secret), secret.SecretId);
+        }
+        foreach (ConfigReference config in spec.Task?.Container?.Configs ?? process?.Configs ?? [])
+        {
+            config.ConfigId = config.ConfigName = nameOf(typeof(Config), config.ConfigId);
+        }
+        if (process is not null)
+        {
+            spec.Task!.Generic = ProcessRuntime.Pack(process);
+        }
+        if (spec.Task?.Container?.Privileges?.CredentialSpec is { HasConfig: true } credentials)
+        {
+            credentials.Config = nameOf(typeof(Config), credentials.Config);
+        }
+        foreach (ResourceReference reference in (spec.Task?.ResourceReferences ?? []).Where(
+            static r => r.ResourceType != ResourceType.Task))
+        {
+            reference.ResourceId =
+                nameOf(reference.ResourceType == ResourceType.Secret ? typeof(Secret) : typeof(Config), reference.ResourceId);
+        }
+        if (spec.Annotations?.Labels.GetValueOrDefault(SkepLabels.RouteCertificate.Name) is { } certificate)
+        {
+            spec.Annotations.Labels[SkepLabels.RouteCertificate.Name] = nameOf(typeof(Secret), certificate);
+        }
+    }
+
     /// <summary>A spec that does not name one of these secrets as its routes' certificate. It is a copy if it differs.</summary>
     public static ServiceSpec WithoutCertificate(ServiceSpec spec, IEnumerable<SecretSpec> secrets)
     {

@@ -55,6 +55,13 @@ public static class HostDirectory
         };
     }
 
+    /// <summary>Whether a directory is the root of a file system, and so cannot be renamed.</summary>
+    public static bool IsMountPoint(string path)
+    {
+        using Inode directory = Inode.OpenRoot(path), parent = Inode.OpenRoot(Path.GetDirectoryName(path) ?? "/");
+        return directory.Status.FileSystem != parent.Status.FileSystem;
+    }
+
     // The enumeration is breadth-first.
     private static DateTimeOffset LatestChange(string path)
     {

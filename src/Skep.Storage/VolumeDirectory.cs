@@ -20,17 +20,21 @@ public sealed class VolumeDirectory
 
     private static readonly TimeSpan SpaceCheckInterval = TimeSpan.FromMilliseconds(100);
 
+    private readonly string _stagingName = "skep-staging";
+
     /// <exception cref="IOException">The path is not such a directory.</exception>
     public VolumeDirectory(string data) => Data = Path.GetFileName(data) == DataName && IsDirectory(data) ? data
         : throw new IOException(
             $"swarmd cannot access the volume's directory {data}, or that is a link. It needs root, and in a container, the engine's "
             + "volumes mounted at the same path");
 
+    private VolumeDirectory(string data, string stagingName) => (Data, _stagingName) = (data, stagingName);
+
     public string Data { get; }
 
     public string Parent => Path.GetDirectoryName(Data)!;
 
-    public string Staging => Path.Combine(Parent, "skep-staging");
+    public string Staging => Path.Combine(Parent, _stagingName);
 
     public string StagedTree => Path.Combine(Staging, DataName);
 
@@ -38,6 +42,16 @@ public sealed class VolumeDirectory
     public string StagedDump => Path.Combine(Staging, "dump");
 
     private string ClaimFile => Path.Combine(Parent, "skep-claim");
+
+    /// <summary>A directory that tasks bind. Its parent is not Skep's, so the staging directory is hidden.</summary>
+    /// <exception cref="IOException">The path is no directory.</exception>
+    public static VolumeDirectory OfHostPath(string path)
+    {
+        string resolved = Directory.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName.TrimEnd('/') ?? path;
+        return IsDirectory(resolved)
+            ? new(resolved, $".skep-staging-{Path.GetFileName(resolved)}")
+            : throw new IOException($"{UserText.Short(path)} is not a directory");
+    }
 
     /// <summary>Whether an operation found the volume empty, and has not activated it. Only then may it be deleted.</summary>
     public bool IsClaimedBy(string operationId) => File.Exists(ClaimFile) && File.ReadAllText(ClaimFile) == operationId;
@@ -61,12 +75,26 @@ public sealed class VolumeDirectory
         Directory.CreateDirectory(Staging, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
-    /// <summary>Writes to the staging directory, and syncs. It gives up before the disk is full, since running tasks need it.</summary>
+    /// <summary>Whether <see cref="Stage"/> would accept this much data.</summary>
+    public bool HasSpaceFor(long sizeBytes)
+    {
+        var disk = new DriveInfo(Parent);
+        return disk.AvailableFreeSpace - ReserveOf(disk) >= sizeBytes;
+    }
+
+    /// <summary>Like <see cref="WriteWithoutSyncAsync"/>, but the data is durable afterwards.</summary>
     public async Task WriteAsync(Func<CancellationToken, Task> write, TimeProvider time, CancellationToken ct)
     {
         // A sync reports only the errors since its descriptor was opened.
         using var parent = Inode.OpenRoot(Parent);
         using SafeFileHandle handle = parent.Open(FileCalls.ReadOnly);
+        await WriteWithoutSyncAsync(write, time, ct);
+        await BlockingWork.RunAsync(() => parent.Check(FileCalls.SyncFileSystem(handle), "sync"));
+    }
+
+    /// <summary>Writes to the staging directory. It gives up before the disk is full, since running tasks need it.</summary>
+    public async Task WriteWithoutSyncAsync(Func<CancellationToken, Task> write, TimeProvider time, CancellationToken ct)
+    {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task writing = write(ending.Token);
         try
@@ -82,7 +110,15 @@ public sealed class VolumeDirectory
             await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         await writing;
-        await BlockingWork.RunAsync(() => parent.Check(FileCalls.SyncFileSystem(handle), "sync"));
+    }
+
+    /// <summary>A snapshot that was made straight from a host directory has that directory's name.</summary>
+    public void AdoptStagedTree()
+    {
+        if (Directory.GetFileSystemEntries(Staging) is [var only] && only != StagedTree && IsDirectory(only))
+        {
+            Directory.Move(only, StagedTree);
+        }
     }
 
     /// <summary>Moves the staged dump into the volume, so that a task can open it.</summary>
@@ -154,12 +190,14 @@ public sealed class VolumeDirectory
         }
     }
 
+    private static long ReserveOf(DriveInfo disk) => Math.Min(disk.TotalSize / 20, MaxReserveBytes);
+
     private void CheckSpace(long sizeBytes)
     {
-        var disk = new DriveInfo(Parent);
-        long reserve = Math.Min(disk.TotalSize / 20, MaxReserveBytes);
-        if (disk.AvailableFreeSpace - reserve < sizeBytes)
+        if (!HasSpaceFor(sizeBytes))
         {
+            var disk = new DriveInfo(Parent);
+            long reserve = ReserveOf(disk);
             throw new IOException(
                 $"not enough disk space for {(sizeBytes > 0 ? ByteSizes.Format(sizeBytes) : "the data")} in {Parent}: "
                 + $"{ByteSizes.Format(disk.AvailableFreeSpace)} is free, and {ByteSizes.Format(reserve)} must remain. Free some space, "

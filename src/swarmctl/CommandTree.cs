@@ -61,6 +61,7 @@ internal static class CommandTree
         ("pipeline", PipelineCommands.All),
         ("port-forward", PortForwardCommand.Make),
         ("registry", RegistryCommands.All),
+        ("repository", RepositoryCommands.All),
         ("route", RouteCommands.All),
         ("secret", () => new SecretCommands().All("Manage secrets for tasks")),
         ("service", ServiceCommands.All),

@@ -14,7 +14,7 @@ namespace Skep.Access.Tests;
 
 public sealed class Volumes_and_grants_of_a_stack : IDisposable
 {
-    private const string Owner = "operator for team=shop";
+    private const string Owner = "operator for team=shop", WithSecrets = "operator+secrets for team=shop";
 
     private static readonly Dictionary<string, Action<ServiceSpec>> Options = new()
     {
@@ -167,6 +167,48 @@ public sealed class Volumes_and_grants_of_a_stack : IDisposable
         Assert.Contains("--owner", RefusalOf(Both, "Stacks/Deploy", Request(static _ => { })), StringComparison.Ordinal);
         Assert.Null(RefusalOf(Both, "Stacks/Deploy", new DeployStackRequest(Request(static _ => { })) { Owner = "team=bank" }));
         Assert.NotNull(RefusalOf(Both, "Stacks/Deploy", new DeployStackRequest(Request(static _ => { })) { Owner = "team=third" }));
+    }
+
+    [Fact]
+    public void A_backup_needs_the_secrets_permission_and_each_topic_a_grant()
+    {
+        DeployStackRequest request = Request(static _ => { });
+        request.Stack.Backup = new() { Repository = "offsite" };
+        request.Stack.Topics.Add(["orders", "shop-*"]);
+
+        Assert.Contains("x-skep.backup needs the secrets permission", RefusalOf(Owner, "Stacks/Deploy", request.Clone()));
+        Assert.EndsWith("shop topic=orders 'topic=shop-*'", RefusalOf(WithSecrets, "Stacks/Deploy", request.Clone()));
+        Store(new() { Grants = { "topic=orders", "topic=shop-*" } });
+        Assert.Null(RefusalOf(WithSecrets, "Stacks/Deploy", request));
+    }
+
+    [Fact]
+    public void A_restore_is_checked_as_a_deployment_and_cannot_use_a_topic_whose_grant_is_revoked()
+    {
+        Store(new());
+        Write(static tx => SharedKinds.Deployments.Put(tx, SharedKinds.KeyOfStack("shop"), new() { Topics = { "orders" } }));
+        DeployStackRequest withTopic = Request(static _ => { });
+        withTopic.Stack.Topics.Add("orders");
+
+        Assert.Null(RefusalOf(WithSecrets, "Stacks/Deploy", withTopic.Clone()));
+        Assert.EndsWith("shop topic=orders", RefusalOfRestore(withTopic));
+        Assert.EndsWith("shop privileged=true", RefusalOfRestore(Request(Options["privileged=true"])));
+
+        string? RefusalOfRestore(DeployStackRequest deploy) =>
+            RefusalOf(WithSecrets, "StackBackups/Restore", new RestoreStackRequest { From = new() { Stack = "shop" }, Deploy = deploy });
+    }
+
+    [Fact]
+    public void The_leader_gets_only_the_labels_for_which_a_user_has_both_permissions_to_read_a_backup()
+    {
+        var request = new RestoreStackRequest { From = new() { Stack = "shop", AnyLabel = { "team=bank" } } };
+
+        Assert.Null(RefusalOf($"{WithSecrets}, operator for team=bank", "StackBackups/Restore", request));
+
+        Assert.Equal(["team=shop"], request.From.AnyLabel);
+        Assert.True(request.NeedsGrants);
+        Assert.NotNull(RefusalOf($"{Owner}, viewer+secrets for team=bank", "StackBackups/Backup", new StackInRepository()));
+        Assert.NotNull(RefusalOf("operator+secrets", "StackBackups/List", new StackInRepository { Location = new() }));
     }
 
     private static Mount Volume(string name) => new()

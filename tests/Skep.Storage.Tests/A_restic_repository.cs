@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Skep.Storage.Restic;
+using Skep.Storage.Trees;
 using Skep.V1;
 
 namespace Skep.Storage.Tests;
@@ -27,6 +28,28 @@ public sealed class A_restic_repository : Scratch
         Target.Stage(0);
         await FailsAsync("verification failed", Repository().VerifyAsync(id, default));
         await FailsAsync("restic restore failed", Repository().FetchAsync(id[..8], isDump: false, Target, default));
+    }
+
+    [Fact]
+    public async Task Restores_a_host_directory_as_a_volume_both_from_its_copy_and_from_itself()
+    {
+        var directory = VolumeDirectory.OfHostPath(Directory.CreateDirectory($"{Root}/-files").FullName);
+        Shell(directory.Data, Everything);
+        var sender = new TreeSender(directory.Data, 0, TimeProvider.System);
+        directory.Stage(0);
+        await LocalTreeCopy.RunAsync(sender, directory.StagedTree, default);
+        Shell(directory.Data, "echo 12345 > late; rm fifo");
+        Assert.Equal(6, await LocalTreeCopy.RunAsync(sender, directory.StagedTree, default));
+        await Repository().OpenAsync(default);
+
+        foreach (bool fromCopy in (bool[])[true, false])
+        {
+            string id = await VerifyAsync(Repository().BackUpAsync(directory, default, fromCopy));
+            Target.Stage(0);
+            await Repository().FetchAsync(id, isDump: false, Target, default);
+
+            Assert.Equal(Describe(directory.Data), Describe(Target.StagedTree));
+        }
     }
 
     [Fact]

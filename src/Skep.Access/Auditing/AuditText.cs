@@ -58,6 +58,10 @@ internal static class AuditText
             GetStackRequest r => ("", UserText.Short(r.Name)),
             StopStackRequest r => ("", UserText.Short(r.Name)),
             GrantStackRequest r => ("", UserText.Short(r.Name)),
+            StackInRepository r => ("", UserText.Short(r.Stack)),
+            RestoreStackRequest r => ("", UserText.Short(r.From?.Stack ?? "")),
+            NamedRepository r => ("", PlainName(r.Name)),
+            RemoveRepositoryRequest r => ("", PlainName(r.Name)),
             PushImageRequest r => ("", UserText.Short(r.Name)),
             RemoveImageRequest r => ("", UserText.Short(r.Name)),
             UpdateNodeRequest r => Stored<Node>(r.NodeId),
@@ -126,6 +130,7 @@ internal static class AuditText
             + $"{UserText.Count(stack.Networks.Count, "network")}, {UserText.Count(stack.Secrets.Count, "secret")}, "
             + $"{UserText.Count(stack.Configs.Count, "config")}{(r.Prune ? "; prunes" : "")}",
         GrantStackRequest r => Describe(r),
+        RestoreStackRequest r => Describe(r),
         StopStackRequest { Force: true } => "forced",
         PushImageRequest r => r.Digest[..Math.Min(r.Digest.Length, "sha256:".Length + 64)],
         RebalanceServiceRequest { DryRun: true } => "dry run",
@@ -153,6 +158,19 @@ internal static class AuditText
         RoutingSettings r => Describe(r, view),
         _ => "",
     };
+
+    private static string Describe(RestoreStackRequest request)
+    {
+        string?[] parts =
+        [
+            request.Snapshot.Length > 0 ? $"backup {request.Snapshot[..Math.Min(request.Snapshot.Length, 8)]}" : null,
+            request.As.Length > 0 ? $"as {UserText.Short(request.As)}" : null,
+            request.With.Count > 0 ? $"with {UserText.List(request.With.Select(UserText.Short))}" : null,
+            request.Replace ? "replaces" : null,
+            request.DryRun ? "dry run" : null,
+        ];
+        return string.Join(", ", parts.OfType<string>());
+    }
 
     // The options of a driver may have a password.
     private static string Describe(GrantStackRequest request)

@@ -20,6 +20,7 @@ public static class CallCatalogue
 {
     private const string Session = "a session";
     private const string Reach = "the operator role, and permissions for what the service uses";
+    private const string WholeStack = "the operator role and the secrets permission for the whole stack";
 
     private static readonly CallRule Local = new(NodeAccess.Managers, Responder.Local);
     private static readonly CallRule OfManagers = new(NodeAccess.Managers, Responder.Leader);
@@ -121,6 +122,18 @@ public static class CallCatalogue
             ("FindDirectories", AtLeader(Everywhere(Administer))),
             ("List", Read(Narrowed<ListStacksRequest>(static r => r.AnyLabel))),
             ("Remove", Write(Checked<RemoveStackRequest>("the permissions to remove each of its objects", StackChecks.Remove)))),
+        .. Own(
+            nameof(StackBackups), static () => StackBackups.Descriptor,
+            ("Backup", Write(Checked<StackInRepository>(WholeStack, StackBackupChecks.Read))),
+            ("List", AtLeader(Checked<StackInRepository>(WholeStack, StackBackupChecks.Read))),
+            ("Status", AtLeader(Narrowed<GetStackRequest>(static r => r.AnyLabel))),
+            ("Cancel AbandonRestore", Write(Checked<GetStackRequest>(Operate.Name, StackChecks.Start))),
+            ("PrepareRestore", Write(Checked<RestoreStackRequest>(WholeStack, StackBackupChecks.Prepare))),
+            ("Restore", Write(Checked<RestoreStackRequest>($"{WholeStack}, and those to deploy it", StackBackupChecks.Restore)))),
+        .. Own(
+            nameof(BackupRepositories), static () => BackupRepositories.Descriptor,
+            ("List", Read(Checked<ListRepositoriesRequest>(View.Name, StackBackupChecks.ListRepositories))),
+            ("Put Remove", Write(Everywhere(Administer)))),
         .. Own(nameof(ComposeFiles), static () => ComposeFiles.Descriptor, ("Translate", Local with { Users = Somewhere(View) })),
     ];
 

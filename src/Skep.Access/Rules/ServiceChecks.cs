@@ -57,11 +57,11 @@ internal static class ServiceChecks
     /// <summary>The grants that a spec's stack lacks for the caller.</summary>
     public static IEnumerable<string> FindMissingGrants(Caller caller, ServiceSpec spec)
     {
-        var rights = new StackRights(caller, spec);
+        var permissions = new StackPermissions(caller, spec);
         IEnumerable<RestrictedOption> options = RestrictedOptions.OfHost(spec.Task ?? new())
-            .Concat(OptionsOfLabels(spec, SkepLabels.GrantedBy(spec), rights)).Concat(OptionsOfData(spec, rights));
+            .Concat(OptionsOfLabels(spec, SkepLabels.GrantedBy(spec), permissions)).Concat(OptionsOfData(spec, permissions));
         return options.Where(option => !caller.Has(option.Permission)).Select(static option => option.Grant).OfType<string>()
-            .Where(grant => !rights.IsGranted(grant) && StackGrants.WhyInvalid(grant) is null);
+            .Where(grant => !permissions.IsGranted(grant) && StackGrants.WhyInvalid(grant) is null);
     }
 
     /// <summary>A plan needs the permissions of the calls that would carry it out.</summary>
@@ -139,44 +139,44 @@ internal static class ServiceChecks
                 CheckNetworkOwner(caller, value);
             }
         }
-        var rights = new StackRights(caller, spec);
-        OptionsOfLabels(spec, labels, rights).ToList().ForEach(rights.Require);
+        var permissions = new StackPermissions(caller, spec);
+        OptionsOfLabels(spec, labels, permissions).ToList().ForEach(permissions.Require);
     }
 
     // A stack's operators decide whether its volumes are caches.
     private static IEnumerable<RestrictedOption> OptionsOfLabels(
-        ServiceSpec spec, IEnumerable<(ServiceLabel Label, string Value)> labels, StackRights rights) => labels
-        .Where(granted => StackGrants.IsGrantable(granted.Label) && !(granted.Label == SkepLabels.Volumes && rights.IsOperator))
+        ServiceSpec spec, IEnumerable<(ServiceLabel Label, string Value)> labels, StackPermissions permissions) => labels
+        .Where(granted => StackGrants.IsGrantable(granted.Label) && !(granted.Label == SkepLabels.Volumes && permissions.IsOperator))
         .SelectMany(granted => RestrictedOptions.OfLabel(granted.Label, granted.Value, spec));
 
-    private static IEnumerable<RestrictedOption> OptionsOfData(ServiceSpec spec, StackRights rights)
+    private static IEnumerable<RestrictedOption> OptionsOfData(ServiceSpec spec, StackPermissions permissions)
     {
         foreach ((int index, Mount mount) in (spec.Task?.Container?.Mounts ?? []).Index())
         {
-            if (!rights.Owns(mount) && RestrictedOptions.OfVolume(mount, index) is { } volume)
+            if (!permissions.Owns(mount) && RestrictedOptions.OfVolume(mount, index) is { } volume)
             {
                 yield return volume;
             }
         }
-        if (spec.Task?.LogDriver is { } driver && !(rights.IsOperator && RestrictedOptions.IsLocalLog(driver)))
+        if (spec.Task?.LogDriver is { } driver && !(permissions.IsOperator && RestrictedOptions.IsLocalLog(driver)))
         {
             yield return RestrictedOptions.OfLogDriver(driver);
         }
     }
 
     // The error names a network only to those who know its name.
-    private static void CheckNetwork(Caller caller, StackRights rights, string id)
+    private static void CheckNetwork(Caller caller, StackPermissions permissions, string id)
     {
         NetworkSpec? network = caller.View.Get<Network>(id)?.Spec;
         string? grant = network is null ? null : $"{StackGrants.Network}={network.Annotations?.Name}";
-        if (rights.IsGranted(grant))
+        if (permissions.IsGranted(grant))
         {
             return;
         }
         if (!caller.Has(Permission.Operate, network?.Annotations))
         {
             string needed = $"{Permission.Operate.Name} for one of its labels, or for the whole cluster";
-            throw rights.Refuse($"joining network {id}", needed, "task.networks", caller.Deployment is null ? null : grant);
+            throw permissions.Refuse($"joining network {id}", needed, "task.networks", caller.Deployment is null ? null : grant);
         }
         RequestChecks.RequireOverlay(caller, network);
     }
@@ -238,11 +238,11 @@ internal static class ServiceChecks
         TaskSpec task = spec.Task ?? new();
         ContainerSpec container = task.Container ?? new();
         ProcessSpec process = ProcessRuntime.Of(task) ?? new();
-        var rights = new StackRights(caller, spec);
-        RestrictedOptions.OfHost(task).ToList().ForEach(rights.Require);
+        var permissions = new StackPermissions(caller, spec);
+        RestrictedOptions.OfHost(task).ToList().ForEach(permissions.Require);
         CheckLabels(caller, spec, SkepLabels.GrantedBy(spec).Where(static l => l.Label.Permission != LabelPermission.Share));
         ImageChecks.Use(caller.At("task.container.image"), container.Image, spec.Annotations?.Labels);
-        OptionsOfData(spec, rights).ToList().ForEach(rights.Require);
+        OptionsOfData(spec, permissions).ToList().ForEach(permissions.Require);
         foreach (string id in container.Secrets.Concat(process.Secrets).Select(static s => s.SecretId).Concat(Ids(ResourceType.Secret)))
         {
             caller.Require<Secret>(Permission.Secrets, id, $"using secret {id}");
@@ -255,7 +255,7 @@ internal static class ServiceChecks
         foreach (string id in task.Networks.Concat(spec.Networks).Select(static n => n.Target))
 #pragma warning restore CS0612
         {
-            CheckNetwork(caller, rights, id);
+            CheckNetwork(caller, permissions, id);
         }
 
         IEnumerable<string> Ids(ResourceType type) =>

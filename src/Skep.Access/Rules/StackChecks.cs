@@ -15,12 +15,15 @@ namespace Skep.Access.Rules;
 /// </summary>
 internal static class StackChecks
 {
-    public static void Plan(Caller caller, DeployStackRequest request) => Check(caller, request);
+    public static void Plan(Caller caller, DeployStackRequest request) => Check(caller, request, isRestore: false);
 
     // With the fingerprint, the leader applies the request only to the specs that were checked here.
-    public static void Deploy(Caller caller, DeployStackRequest request)
+    public static void Deploy(Caller caller, DeployStackRequest request) => Deploy(caller, request, isRestore: false);
+
+    /// <param name="isRestore">Whether the stack's topics are written.</param>
+    public static void Deploy(Caller caller, DeployStackRequest request, bool isRestore)
     {
-        string fingerprint = Check(caller, request)?.Fingerprint ?? "";
+        string fingerprint = Check(caller, request, isRestore)?.Fingerprint ?? "";
         request.Fingerprint = request.Fingerprint.Length == 0 || request.Fingerprint == fingerprint
             ? fingerprint
             : throw Refusal.Of(StatusCode.Aborted, "the stack has changed since the plan was made: plan it again");
@@ -119,7 +122,7 @@ internal static class StackChecks
     }
 
     // Null for a request without a stack, which the leader refuses.
-    private static ResolvedStack? Check(Caller caller, DeployStackRequest request)
+    private static ResolvedStack? Check(Caller caller, DeployStackRequest request, bool isRestore)
     {
         Narrow(caller, request.AnyLabel);
         if (request.Stack is null)
@@ -146,7 +149,9 @@ internal static class StackChecks
         var stack = new ResolvedStack(request, cluster);
         IEnumerable<ResolvedService> changed =
             stack.Services.Where(static s => s.Stored is null || ServiceChecks.ChangesProgram(s.Spec, s.Stored.Spec));
-        caller = caller with { Deployment = new(access, [.. changed.Select(static s => s.Spec)]) };
+        List<string> topicGrants = StackBackupChecks.FindMissingGrants(caller, request, access, isRestore);
+        caller = caller with { Deployment = new(access, [.. changed.Select(static s => s.Spec)], topicGrants) };
+        StackBackupChecks.CheckSettings(Within(StackLocations.Stack, request.Stack.Name), request);
         foreach (ResolvedObject declared in stack.Objects)
         {
             CheckObject(Within(StackObjects.KindOf(declared.Declared), StackObjects.NameOf(declared.Declared)), declared);

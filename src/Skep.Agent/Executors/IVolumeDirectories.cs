@@ -40,6 +40,9 @@ public interface IVolumeDirectories
     /// <summary>Fails if a container runs with the volume, and can write to it.</summary>
     Task CheckUnwrittenAsync(string name, CancellationToken ct);
 
+    /// <summary>Fails if a container runs that can write to a host directory, or to something inside it.</summary>
+    Task CheckPathUnwrittenAsync(string path, CancellationToken ct) => throw new IOException("this engine has no host directories");
+
     /// <summary>Deletes the volume and its data. The engine refuses while a container runs with it.</summary>
     Task RemoveAsync(string name, CancellationToken ct);
 }

@@ -40,6 +40,8 @@ internal sealed class Setting
 
     public bool Exists => _node is not null;
 
+    public bool IsMapping => _node is MapNode;
+
     /// <summary>Whether it requests anything: it is not absent, false or empty.</summary>
     public bool IsSet => _node is not (null or ScalarNode { Text: "" } or ScalarNode { Kind: ScalarKind.Boolean, Text: "false" }
         or ListNode { Items.Count: 0 } or MapNode { Entries.Count: 0 });

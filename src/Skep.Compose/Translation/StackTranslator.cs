@@ -81,6 +81,7 @@ public static class StackTranslator
         }
         builds?.AddRange(BuildKeys.Of(stack));
         AliasKeys.Apply(stack);
+        BackupKeys.Apply(stack);
         binds.ConstrainSharers();
         binds.ReportNestedVolumes();
         UnsupportedKeys.Report(stack.Root);

@@ -26,6 +26,9 @@ internal static class StoredVolumes
     public static StoredKind<StoredVolumeOperation> Operations { get; } =
         new(ConfidentialKinds.Prefix + "volume-operation.v1", StoredVolumeOperation.Parser);
 
+    /// <summary>What the backup of a stack requires of the tasks that write to its host directories, by their service's ID.</summary>
+    public static StoredKind<VolumeHold> ServiceHolds { get; } = new("skep.service-hold.v1", VolumeHold.Parser);
+
     /// <summary>The backup schedules, by a hash of their volumes' names.</summary>
     public static StoredKind<StoredBackupSchedule> Schedules { get; } =
         new(ConfidentialKinds.Prefix + "backup-schedule.v1", StoredBackupSchedule.Parser);
@@ -46,12 +49,16 @@ internal static class StoredVolumes
         }
     }
 
-    /// <summary>Suspends a volume's backup schedule, if it has one.</summary>
+    /// <summary>Suspends a volume's backup schedule, and those of the stacks whose last backup has the volume.</summary>
     public static void SuspendBackups(WriteTransaction tx, string volume, string because)
     {
         if (Schedules.Find(tx, KeyOf(volume)) is { } schedule)
         {
             Schedules.Put(tx, KeyOf(volume), Suspended(schedule, because));
+        }
+        foreach ((string key, StoredBackupSchedule ofStack) in Schedules.All(tx).Where(s => s.Value.Schedule.Volumes.Contains(volume)))
+        {
+            Schedules.Put(tx, key, Suspended(ofStack, $"{because} ({volume})"));
         }
     }
 

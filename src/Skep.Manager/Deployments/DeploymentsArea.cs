@@ -1,6 +1,7 @@
 using Skep.Manager.Autoscaling;
 using Skep.Manager.Rollouts;
 using Skep.Manager.Routing.Routers;
+using Skep.Manager.StackBackups;
 using Skep.Manager.Stacks;
 using Skep.Manager.Why;
 using Skep.Store;
@@ -34,6 +35,10 @@ public sealed class DeploymentsArea
             new StackSweeperLoop(store, Stacks.NewSweeper(), time, manager.Logger<StackSweeperLoop>()));
         manager.Problems.Add(() => DeploymentProblems.Find(store, why.Digest));
         why.TroubledStacks = () => StoredDeployments.Troubled(store);
+
+        var backups = new BackupParts(store, Stacks, why.Digest, storage.Operator, storage.OpenSession, new(storage.Images), time);
+        storage.Operator.RunForStack = manager.AddService(new StackBackupsService(backups)).RunAsync;
+        manager.AddService(new RepositoriesService(store, storage.OpenSession));
 
         var canaries = new CanarySupervisor(store, routers.TrafficOfService, time, manager.Logger<CanarySupervisor>());
         manager.AddService(new RolloutsService(store, why, time));

@@ -31,15 +31,18 @@ public sealed class StorageArea
             FindDirectories = NodeVolumes.FindDirectoriesAsync,
         });
 
-        IVolumeSession OpenHere(VolumeSessionRequest request) => request.Volume == VolumeBackups.Streams
-            ? new StreamsSession(records, request.Streams ?? new(), time)
-            : new ClusterStateSession(quorum.Managers.WriteBackupAsync, time);
-        OpenVolumeSession openVolume = (nodeId, request, ct) => nodeId.Length > 0
+        IVolumeSession OpenHere(VolumeSessionRequest request) => request.Volume switch
+        {
+            VolumeBackups.Streams => new StreamsSession(records, request.Streams ?? new(), time),
+            var name when VolumeBackups.StackOf(name) is not null => new DumpSession(time),
+            _ => new ClusterStateSession(quorum.Managers.WriteBackupAsync, time),
+        };
+        OpenSession = (nodeId, request, ct) => nodeId.Length > 0
             ? NodeVolumeSession.OpenAsync(nodes.Broker, store, time, nodeId, request, ct)
             : Task.FromResult(OpenHere(request));
-        var volumeOperator = new VolumeOperator(store, openVolume, time, manager.Logger<VolumeOperator>());
-        manager.AddService(new VolumeOperationsService(store, tasks.Fleet, volumeOperator, openVolume, time));
-        manager.AddLeaderLoops(volumeOperator);
+        Operator = new VolumeOperator(store, OpenSession, time, manager.Logger<VolumeOperator>());
+        manager.AddService(new VolumeOperationsService(store, tasks.Fleet, Operator, OpenSession, time));
+        manager.AddLeaderLoops(Operator);
         manager.Problems.Add(() => store.Read(view => VolumeProblems.Find(view, time.GetUtcNow())));
 
         ILogger imageLog = manager.Logger<ImageParts>();
@@ -59,4 +62,8 @@ public sealed class StorageArea
     public ImageParts Images { get; }
 
     internal NodeVolumes NodeVolumes { get; }
+
+    internal VolumeOperator Operator { get; }
+
+    internal OpenVolumeSession OpenSession { get; }
 }

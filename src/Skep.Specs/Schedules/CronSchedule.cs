@@ -71,6 +71,9 @@ public sealed class CronSchedule
     public DateTimeOffset? NextAfter(DateTimeOffset time) =>
         time.Year >= 2499 ? null : _alternatives.Min(one => one.GetNextOccurrence(time, _zone))?.ToUniversalTime();
 
+    /// <summary>The time of day in the schedule's zone.</summary>
+    public DateTime LocalTimeOf(DateTimeOffset time) => TimeZoneInfo.ConvertTime(time, _zone).DateTime;
+
     /// <summary>Why <see cref="Parse"/> fails; null if it does not.</summary>
     public static string? ErrorOf(string expression, string timeZone)
     {

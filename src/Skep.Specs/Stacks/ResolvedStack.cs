@@ -119,13 +119,14 @@ public sealed class ResolvedStack
     /// <summary>Identifies the stored specs that the result depends on.</summary>
     public string Fingerprint { get; }
 
+    /// <summary>An object's name without the number of its version.</summary>
+    public static string DeclaredNameOf(IStoreObject stored) =>
+        (stored is Secret or Config ? StackObjects.AnnotationsOf(stored)?.Labels.GetValueOrDefault(DeclaredNameLabel) : null)
+        ?? StackObjects.NameOf(stored);
+
     private static (Type, string) KeyOf(Type type, string name) => (type, name.ToUpperInvariant());
 
     private static (Type, string) KeyOf(IStoreObject stored) => KeyOf(stored.GetType(), StackObjects.NameOf(stored));
-
-    private static string DeclaredNameOf(IStoreObject stored) =>
-        (stored is Secret or Config ? StackObjects.AnnotationsOf(stored)?.Labels.GetValueOrDefault(DeclaredNameLabel) : null)
-        ?? StackObjects.NameOf(stored);
 
     private static long NumberOf(IStoreObject stored) => StackObjects.NameOf(stored) is var name && name != DeclaredNameOf(stored)
         && int.TryParse(name.AsSpan(name.LastIndexOf('.') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int number)

@@ -18,11 +18,12 @@ public static class StackGrants
     public const string OomScore = "oom-score-adj";
     public const string Ulimit = "ulimit";
     public const string LogDriver = "log-driver";
+    public const string Topic = "topic";
 
     private const int MaxChars = 1_000;
 
     private static readonly string[] Kinds =
-        [Volume, Bind, Network, Capability, OomScore, Ulimit, LogDriver, .. SkepLabels.All.Where(IsGrantable).Select(KindOf)];
+        [Volume, Bind, Network, Capability, OomScore, Ulimit, LogDriver, Topic, .. SkepLabels.All.Where(IsGrantable).Select(KindOf)];
 
     /// <summary>Whether a label needs a role for the whole cluster, unless its entries are granted.</summary>
     public static bool IsGrantable(ServiceLabel label) =>
@@ -31,6 +32,8 @@ public static class StackGrants
     public static string KindOf(ServiceLabel label) => label.Name[SkepLabels.Prefix.Length..];
 
     public static string OfVolume(string name) => $"{Volume}={name}";
+
+    public static string OfTopic(string name) => $"{Topic}={name}";
 
     /// <summary>The error for a text that is no grant; null if it is one.</summary>
     public static string? WhyInvalid(string grant) =>

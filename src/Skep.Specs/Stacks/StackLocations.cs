@@ -5,6 +5,9 @@ namespace Skep.Specs.Stacks;
 /// <summary>Finds the line of a compose file that a problem in a plan is about.</summary>
 public static class StackLocations
 {
+    /// <summary>The kind for keys of the stack as a whole.</summary>
+    public const string Stack = "stack";
+
     /// <summary>FILE:LINE of a field, or else of the nearest enclosing field or the object; null if the stack lacks the object.</summary>
     /// <param name="kind">service, network, secret or config.</param>
     /// <param name="name">The object's name in the stack's spec.</param>

@@ -22,6 +22,10 @@ public static class StackNodes
         .Where(static text => text.StartsWith(ConstraintPrefix, StringComparison.Ordinal))
         .Select(static text => text[ConstraintPrefix.Length..]);
 
+    /// <summary>Removes the constraints to some nodes.</summary>
+    public static void Unconstrain(ServiceSpec spec, Func<string, bool> isMeant) =>
+        ConstraintsOf(spec).Where(isMeant).ToList().ForEach(nodeId => spec.Task.Placement.Constraints.Remove(ConstraintPrefix + nodeId));
+
     /// <summary>A copy of a spec without its node.</summary>
     public static ServiceSpec Without(ServiceSpec spec)
     {

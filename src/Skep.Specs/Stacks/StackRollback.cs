@@ -49,24 +49,15 @@ public static class StackRollback
     /// <summary>The stack that returns to a kept one. It leaves jobs as they are, so that no migration runs again.</summary>
     public static StackSpec SpecOf(StackSpec kept)
     {
-        StackSpec stack = kept.Clone();
-        var jobs = JobsOf(stack).ToDictionary(NameOf, StringComparer.OrdinalIgnoreCase);
-        List<StackService> services = [.. stack.Services.Where(service => !jobs.ContainsKey(NameOf(service)))];
+        StackSpec stack = Without(kept, IsLeftAlone);
         HashSet<string> projectPaths =
             [.. stack.Directories.Where(static d => d.Kind == ProjectDirectory.Types.Kind.Bind).Select(static d => d.Path)];
-        foreach (StackService service in services)
+        foreach (StackService service in stack.Services)
         {
-            List<StackDependency> dependencies = WithoutJobs(service, jobs);
-            service.DependsOn.Clear();
-            service.DependsOn.Add(dependencies);
-
             // These labels say where data was then. Without them, the service keeps those that it has now.
             bool bindsProject = service.Spec.Task?.Container?.Mounts.Any(mount => projectPaths.Contains(mount.Source)) == true;
             service.Spec = DataLabels.Copy(bindsProject ? [SkepLabels.ImageVolumes] : DataLabels.All, null, service.Spec);
         }
-        stack.Services.Clear();
-        stack.Services.Add(services);
-        stack.InactiveServices.Add(jobs.Keys);
 
         // A choice of where data lives was for that deployment, and a copy was made once.
         foreach (ProjectDirectory directory in stack.Directories)
@@ -74,6 +65,24 @@ public static class StackRollback
             directory.IsChosen = false;
             directory.Kind = directory.Kind == ProjectDirectory.Types.Kind.Copy ? ProjectDirectory.Types.Kind.Volume : directory.Kind;
         }
+        return stack;
+    }
+
+    /// <summary>A copy of a stack in which some jobs are inactive, so that a deployment neither runs nor prunes them.</summary>
+    public static StackSpec Without(StackSpec original, Func<ServiceSpec, bool> isLeftOut)
+    {
+        StackSpec stack = original.Clone();
+        var jobs = stack.Services.Where(service => isLeftOut(service.Spec)).ToDictionary(NameOf, StringComparer.OrdinalIgnoreCase);
+        List<StackService> services = [.. stack.Services.Where(service => !jobs.ContainsKey(NameOf(service)))];
+        foreach (StackService service in services)
+        {
+            List<StackDependency> dependencies = WithoutJobs(service, jobs);
+            service.DependsOn.Clear();
+            service.DependsOn.Add(dependencies);
+        }
+        stack.Services.Clear();
+        stack.Services.Add(services);
+        stack.InactiveServices.Add(jobs.Keys);
         return stack;
     }
 

@@ -16,9 +16,12 @@ public static class RepositorySteps
                 await repository.OpenAsync(ct, step.MustExist);
                 return new();
             case StepAction.Verify:
-                return new() { Snapshots = { await repository.VerifyAsync(step.Snapshot, ct, step.SizeBytes) } };
+                return new() { Snapshots = { await repository.VerifyAsync(step.Snapshot, ct, step.SizeBytes, step.BackupId) } };
             case StepAction.Prune:
-                await repository.PruneAsync(step.Snapshot, step.Keep, ct);
+                await repository.PruneAsync(step.Snapshot, step.Keep, ct, step.Expired);
+                return new();
+            case StepAction.Check:
+                await repository.CheckAsync(step.Snapshot, ct);
                 return new();
             case StepAction.List:
                 return new() { Snapshots = { (await repository.ListAsync(ct)).TakeLast(MaxListedSnapshots) } };

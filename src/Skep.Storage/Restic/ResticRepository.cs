@@ -16,7 +16,7 @@ namespace Skep.Storage.Restic;
 /// <param name="cacheDirectory">For restic's encrypted metadata; null for no cache.</param>
 public sealed class ResticRepository(BackupRepository repository, string clusterId, string? cacheDirectory, TimeProvider time)
 {
-    private const string Verified = "verified", Unverified = "unverified", DumpPath = "/dump", SizeTag = "size=";
+    private const string Verified = "verified", Unverified = "unverified", DumpPath = "/dump", SizeTag = "size=", BackupTag = "backup=";
 
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromHours(1);
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromMinutes(1);
@@ -57,12 +57,16 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
     }
 
     /// <summary>Makes an unverified snapshot of a volume that nothing writes to.</summary>
-    public async Task<VolumeStepResult> BackUpAsync(VolumeDirectory volume, CancellationToken ct)
+    /// <param name="fromCopy">Whether it reads the copy in the staging directory.</param>
+    public async Task<VolumeStepResult> BackUpAsync(VolumeDirectory volume, CancellationToken ct, bool fromCopy = false)
     {
+        string data = fromCopy ? volume.StagedTree : volume.Data;
+
         // With --force it reads every file, because a write to a mapped file need not change its times.
         VolumeStepResult result =
-            await SnapshotAsync(Backup(StallTimeout, "--force", VolumeDirectory.DataName) with { Directory = volume.Parent }, ct);
-        if (FindLinkThatIsNotText(volume.Data) is { } link)
+            await SnapshotAsync(
+                Backup(StallTimeout, "--force", "--", Path.GetFileName(data)) with { Directory = Path.GetDirectoryName(data)! }, ct);
+        if (FindLinkThatIsNotText(data) is { } link)
         {
             result.Warnings.Add(
                 $"the target of the link {UserText.Short(link)} is not UTF-8, and restic before 0.16.1 changes it; upgrade restic, or "
@@ -75,9 +79,8 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
     public Task<VolumeStepResult> BackUpAsync(Func<Stream, CancellationToken, Task> write, CancellationToken ct) =>
         SnapshotAsync(Backup(TimeSpan.FromHours(1), "--stdin", "--stdin-filename", DumpPath[1..]) with { Write = write }, ct);
 
-    /// <summary>Reads a whole snapshot back from the storage, and tags it.</summary>
-    /// <returns>The snapshot, which has a new ID.</returns>
-    public async Task<BackupSnapshot> VerifyAsync(string id, CancellationToken ct, ulong sizeBytes = 0)
+    /// <summary>Reads a whole snapshot from the storage.</summary>
+    public async Task CheckAsync(string id, CancellationToken ct)
     {
         try
         {
@@ -88,9 +91,18 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
             // tar cannot express every extended attribute. zip has none, but is slower. A corrupt snapshot fails in both.
             await DumpAsync(id, "/", Stream.Null, ct, "--archive", "zip");
         }
+    }
+
+    /// <summary>Reads a whole snapshot back from the storage, and tags it.</summary>
+    /// <param name="backupId">Of the stack's backup that it is a part of; empty for none.</param>
+    /// <returns>The snapshot, which has a new ID.</returns>
+    public async Task<BackupSnapshot> VerifyAsync(string id, CancellationToken ct, ulong sizeBytes = 0, string backupId = "")
+    {
+        await CheckAsync(id, ct);
 
         // A leader of an earlier release does not send the size.
         string tags = sizeBytes > 0 ? $"{Verified},{SizeTag}{sizeBytes}" : Verified;
+        tags += backupId.Length > 0 ? $",{BackupTag}{backupId}" : "";
         await RunWithLockAsync(Command(StallTimeout, ["tag", "--set", tags, id, .. Cache]), ct);
         return (await SnapshotsAsync(ct)).Find(s => s.Tag == Verified && s.Original.StartsWith(id, StringComparison.Ordinal)).Snapshot
             ?? throw new IOException($"snapshot {id} is missing in {repository.Location} after its verification");
@@ -99,13 +111,15 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
     /// <summary>Deletes this cluster's unverified snapshots, and its oldest verified ones.</summary>
     /// <param name="latest">Always remains, even if a clock has gone back.</param>
     /// <param name="keep">How many of its kind remain; 0 for all.</param>
-    public async Task PruneAsync(string latest, uint keep, CancellationToken ct)
+    /// <param name="further">The IDs of verified snapshots to delete besides.</param>
+    public async Task PruneAsync(string latest, uint keep, CancellationToken ct, ICollection<string>? further = null)
     {
         ILookup<string, BackupSnapshot> own = (await SnapshotsAsync(ct))
             .Where(s => s.Snapshot.ClusterId == clusterId).ToLookup(static s => s.Tag, static s => s.Snapshot);
         bool? isDump = own[Verified].FirstOrDefault(s => s.Id == latest)?.IsDump;
         IEnumerable<BackupSnapshot> expired =
             keep == 0 ? [] : own[Verified].Where(s => s.IsDump == isDump && s.Id != latest).SkipLast((int)keep - 1);
+        expired = expired.Union(own[Verified].Where(s => further?.Contains(s.Id) == true));
         foreach (string[] ids in own[Unverified].Concat(expired).Select(static s => s.Id).Chunk(1_000))
         {
             await RunWithLockAsync(Command(LongTimeout, ["forget", "--prune", .. Cache, .. ids]), ct);
@@ -158,6 +172,7 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
         string[] sparse = (await OutputAsync(["restore", "--help"], ct)).Contains("--sparse", StringComparison.Ordinal) ? ["--sparse"] : [];
         await Command(LongTimeout, ["restore", snapshot.Id, "--target", volume.Staging, "--verify", "--no-lock", "--no-cache", .. sparse])
             .RunAsync(ct);
+        volume.AdoptStagedTree();
         return snapshot;
     }
 
@@ -204,14 +219,16 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
             CreatedAt = ((DateTimeOffset)json["time"]!).ToTimestamp(),
             ClusterId = (string?)json["hostname"] ?? "",
             IsDump = (string?)json["paths"]?[0] == DumpPath,
+            BackupId = ValueOf(BackupTag) ?? "",
         };
-        string? tag = (json["tags"]?.AsArray() ?? []).Select(static tag => (string?)tag)
-            .FirstOrDefault(static tag => tag?.StartsWith(SizeTag, StringComparison.Ordinal) == true);
-        if (ulong.TryParse(tag?[SizeTag.Length..], CultureInfo.InvariantCulture, out ulong size))
+        if (ulong.TryParse(ValueOf(SizeTag), CultureInfo.InvariantCulture, out ulong size))
         {
             snapshot.SizeBytes = size;
         }
         return snapshot;
+
+        string? ValueOf(string prefix) => (json["tags"]?.AsArray() ?? []).Select(static tag => (string?)tag)
+            .FirstOrDefault(tag => tag?.StartsWith(prefix, StringComparison.Ordinal) == true)?[prefix.Length..];
     }
 
     // These commands need the repository for themselves, and any reader holds a lock. The tasks are running by now.

@@ -16,13 +16,15 @@ public sealed class TreeReceiver
     private readonly Inode _root;
     private readonly Stream _input;
     private readonly CancellationToken _ct;
+    private long _writtenBytes;
 
     private TreeReceiver(Inode root, Stream input, CancellationToken ct) => (_root, _input, _ct) = (root, input, ct);
 
     /// <summary>Reads the input to its end. It does not sync.</summary>
+    /// <returns>How much it has written to files.</returns>
     /// <exception cref="InvalidDataException">The input is truncated or invalid.</exception>
     /// <exception cref="IOException">A file cannot be written.</exception>
-    public static void Receive(string directory, Stream input, CancellationToken ct)
+    public static long Receive(string directory, Stream input, CancellationToken ct)
     {
         if (input.ReadByte() is >= 0 and not TreeFormat.Version and var version)
         {
@@ -30,12 +32,14 @@ public sealed class TreeReceiver
         }
         using var root = Inode.OpenRoot(directory);
         FileTreeEntry entry = TreeFormat.Read(input).Entry ?? throw TreeFormat.Corrupt("it has no root directory");
-        new TreeReceiver(root, input, ct).ReceiveDirectory(root);
+        var receiver = new TreeReceiver(root, input, ct);
+        receiver.ReceiveDirectory(root);
         InodeMetadata.Apply(root, entry);
         if (input.ReadByte() >= 0)
         {
             throw TreeFormat.Corrupt("more data follows after its end");
         }
+        return receiver._writtenBytes;
     }
 
     private static Inode Create(Inode directory, FileTreeEntry entry, InodeType type)
@@ -139,6 +143,7 @@ public sealed class TreeReceiver
             if (!extent.IsHole)
             {
                 TreeFormat.Fill(_input, data);
+                _writtenBytes += data.Length;
                 RandomAccess.Write(file, data, extent.Offset);
             }
             else if (Allocate(file, PunchHoleKeepSize, extent.Offset, extent.Length) < 0)

@@ -18,6 +18,9 @@ public sealed class RecordBackups(StreamsService streams, TimeProvider time) : I
     /// <inheritdoc cref="RecordsRestore.NewTopicId"/>
     internal Func<Guid> NewTopicId { get; init; } = Guid.NewGuid;
 
+    public Task CheckAsync(StreamsSelection selection, CancellationToken ct) =>
+        AsLeaderAsync(() => Task.FromResult(TopicSelection.Among(streams.Metadata.Names.Keys, selection, "the cluster")), ct);
+
     public Task<List<string>> BackUpAsync(StreamsSelection selection, Stream output, CancellationToken ct) =>
         AsLeaderAsync(() => new RecordsBackup(streams, time, output).WriteAsync(selection, ct), ct);
 

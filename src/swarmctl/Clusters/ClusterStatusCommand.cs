@@ -67,6 +67,8 @@ internal static class ClusterStatusCommand
             ProblemsSection.Write(s.Output, "Cloned machines", workload.CloneProblems);
             ProblemsSection.Write(s.Output, "Images", workload.ImageProblems);
             ProblemsSection.Write(s.Output, "Volumes and backups", workload.VolumeProblems);
+            string[] more = workload.MoreDataWithoutBackup > 0 ? [$"and {workload.MoreDataWithoutBackup} more"] : [];
+            ProblemsSection.Write(s.Output, "Data without a scheduled backup", [.. workload.DataWithoutBackup, .. more]);
             CertificatesSection.Write(s.Output, workload);
             NetworksSection.Write(s.Output, workload);
             RoutesSection.Write(s.Output, workload);

@@ -57,6 +57,10 @@ internal static class DeployCommand
         "rollback", "Deploy an earlier deployment of a stack again; jobs do not run, and data is not rolled back", RollBackAsync,
         [ComposeFlags.Name, .. ComposeFlags.ForName, To, PruneLater, DryRun, Detach, Quiet, Timeout]);
 
+    /// <summary>Follows a deployment that another command has started, and prints its outcome.</summary>
+    public static async Task FinishAsync(Session s, string name, Deployment started, CancellationToken ct) =>
+        await ConcludeAsync(s, name, await FollowAsync(s, name, started, isSilent: s.Json, ct), s.Json ? TextWriter.Null : s.Output, ct);
+
     private static async Task ShowPlanAsync(Session s, CancellationToken ct)
     {
         if (await PlanAsync(s, new(), ct) is not var (request, plan, builds))
@@ -192,7 +196,7 @@ internal static class DeployCommand
             .Select(static granted => granted.Label).FirstOrDefault(static label => label.Level > LevelWithFirstStacks);
         bool hasNode = request.NodeId is not ("" or SkepLabels.AnyNode);
         bool hasAddress = request.Stack.Services.Any(static service => FixedAddresses.Of(service.Spec).Any());
-        if (newest is null && !hasNode && !hasAddress)
+        if (newest is null && !hasNode && !hasAddress && request.Stack.Backup is null)
         {
             return;
         }
@@ -204,6 +208,10 @@ internal static class DeployCommand
         if (hasNode && nodes.FindManagerWithout(Feature.StackNodes) is { } old)
         {
             throw new UserException($"{Node.Name} needs Skep 0.4 or later on all managers: upgrade {ObjectNames.Of(old)}");
+        }
+        if (request.Stack.Backup is not null && nodes.FindManagerWithout(Feature.StackBackups) is { } earlier)
+        {
+            throw new UserException($"x-skep.backup needs Skep 0.4 or later on all managers: upgrade {ObjectNames.Of(earlier)}");
         }
         if (hasAddress && FixedAddresses.WhyUnsupported(nodes) is { } unsupported)
         {

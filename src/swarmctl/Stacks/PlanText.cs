@@ -1,4 +1,5 @@
 using Skep.Api;
+using Skep.Specs.Labels;
 using Skep.Specs.Stacks;
 using Skep.V1;
 using Swarmctl.Connection;
@@ -69,10 +70,14 @@ internal static class PlanText
     private static string Effect(PlannedObject planned) => planned switch
     {
         { Action: Action.Keep } => " (not in the file; --prune removes it)",
+        { Action: Action.Update, Kind: "service" } when planned.Plan.Changes.Any(IsStart) => " (its tasks start)",
         { Action: Action.Update, Kind: "service", Plan.ReplacesTasks: true } => " (its tasks restart)",
         { Action: Action.Update, Kind: "service" } => " (no task restarts)",
         _ => "",
     };
+
+    private static bool IsStart(FieldChange change) =>
+        change.Field.Contains(SkepLabels.Stopped.Name, StringComparison.Ordinal) && change.To.Length == 0;
 
     private static void WriteDirectories(TextWriter output, IReadOnlyList<ProjectDirectory> directories)
     {

@@ -20,6 +20,8 @@ internal static class StackCommands
 
     public static Command All() => CommandFactory.Group(
         "stack", "Deploy and manage applications from compose files. Without STACK, commands take the name from the compose file",
+        BackupStackCommands.Backup(),
+        BackupStackCommands.List(),
         CommandFactory.Make(
             "config", "Print the compose files, merged and with variables replaced; builds nothing, and needs no cluster", ConfigAsync,
             [ComposeFlags.Name, .. ComposeFlags.All]),
@@ -37,6 +39,7 @@ internal static class StackCommands
             "ps", "List the tasks of a stack", ListTasksAsync,
             [ComposeFlags.Name, TaskHistory.Filter, TaskHistory.Quiet, .. ComposeFlags.ForName]),
         RemoveStackCommand.Make(),
+        RestoreStackCommand.Make(),
         GrantCommands.Revoke(),
         DeployCommand.Rollback(),
         RunInStackCommand.Make(),
@@ -71,7 +74,8 @@ internal static class StackCommands
         {
             string deployment = stack.Deployment is null ? "" : WhyStackCommand.StateOf(stack.Deployment, s.Now);
             string stopped = stack.StoppedServices > 0 ? $" ({stack.StoppedServices} stopped)" : "";
-            table.Line($"{OneLine.Of(stack.Name)}\t{stack.Services}\t{stack.ReadyServices}{stopped}\t{deployment}");
+            uint ready = stack.ReadyServices - Math.Min(stack.StoppedServices, stack.ReadyServices);
+            table.Line($"{OneLine.Of(stack.Name)}\t{stack.Services}\t{ready}{stopped}\t{deployment}");
         }
         s.Output.Write(table);
     }

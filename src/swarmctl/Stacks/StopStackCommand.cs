@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Grpc.Core;
 using Skep.Api;
 using Skep.V1;
 using Swarmctl.Connection;
@@ -43,7 +44,7 @@ internal static class StopStackCommand
         Session s,
         string name,
         bool isStart,
-        Func<Skep.V1.Stacks.StacksClient, Grpc.Core.AsyncUnaryCall<StopStackResponse>> call,
+        Func<Skep.V1.Stacks.StacksClient, AsyncUnaryCall<StopStackResponse>> call,
         CancellationToken ct)
     {
         TimeSpan timeout = s.Has(Timeout) ? FollowFlags.PositiveTime(s, Timeout) : DefaultTimeout;
@@ -72,7 +73,16 @@ internal static class StopStackCommand
         Dictionary<string, string> written = [];
         for (DateTimeOffset began = s.Now; ; await timer.WaitForNextTickAsync(ct))
         {
-            GetStackResponse stack = await StackCalls.CallAsync(s, c => c.GetAsync(new() { Name = name }, cancellationToken: ct));
+            GetStackResponse stack;
+            try
+            {
+                stack = await StackCalls.CallAsync(s, c => c.GetAsync(new() { Name = name }, cancellationToken: ct));
+            }
+            catch (RpcException e) when (e.StatusCode is StatusCode.Unavailable or StatusCode.Internal && s.Now - began < timeout)
+            {
+                // The manager may be restarting, and the leader continues meanwhile.
+                continue;
+            }
             if (stack.Pending.Count == 0 && WasUndone(stack, isStart))
             {
                 throw new UserException($"someone else has {(isStart ? "stopped" : "started")} stack {name} meanwhile");

@@ -68,7 +68,12 @@ internal static class BackupFlags
             Refuse(s, "without a repository or a file", PassphraseFile);
             return null;
         }
-        string location = TextOf(s, Repository);
+        return At(s, TextOf(s, Repository), mayBeNew);
+    }
+
+    /// <summary>A location with its passphrase and keys.</summary>
+    public static BackupRepository At(Session s, string location, bool mayBeNew)
+    {
         return new()
         {
             Location = location.Length > 1 ? location.TrimEnd('/') : location,

@@ -23,11 +23,18 @@ internal static class OperationCalls
     private static readonly TimeSpan ManagerTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    public static async Task<T> CallAsync<T>(Session s, Func<Client, CallOptions, AsyncUnaryCall<T>> call, CancellationToken ct)
+    /// <summary>Reads an operation's present state.</summary>
+    public delegate Task<VolumeOperation> Reader(string id, CancellationToken ct);
+
+    public static Task<T> CallAsync<T>(Session s, Func<Client, CallOptions, AsyncUnaryCall<T>> call, CancellationToken ct) =>
+        WaitAsync(s, options => call(new(s.Connection.Invoker), options), ct);
+
+    /// <summary>Makes a call that may have to open a repository.</summary>
+    public static async Task<T> WaitAsync<T>(Session s, Func<CallOptions, AsyncUnaryCall<T>> call, CancellationToken ct)
     {
         try
         {
-            using AsyncUnaryCall<T> started = call(new(s.Connection.Invoker), new(cancellationToken: ct));
+            using AsyncUnaryCall<T> started = call(new(cancellationToken: ct));
             return await started.ResponseAsync.WaitAsync(CallTimeout, s.Time, ct);
         }
         catch (TimeoutException)
@@ -41,10 +48,10 @@ internal static class OperationCalls
     }
 
     /// <summary>Waits for an operation unless <see cref="Detach"/> is set, and prints the result.</summary>
-    public static async Task FinishAsync(Session s, VolumeOperation operation, CancellationToken ct)
+    public static async Task FinishAsync(Session s, VolumeOperation operation, CancellationToken ct, Reader? read = null)
     {
         bool detaches = s.Flags.GetValue(Detach);
-        operation = detaches ? operation : await FollowAsync(s, operation, ct);
+        operation = detaches ? operation : await FollowAsync(s, operation, ct, read);
         if (s.Json || detaches)
         {
             s.Output.WriteLine(s.Json ? JsonText.Of(operation) : operation.Id);
@@ -52,12 +59,12 @@ internal static class OperationCalls
     }
 
     /// <summary>Prints an operation's steps and its outcome. If it fails, so does the command.</summary>
-    public static async Task<VolumeOperation> FollowAsync(Session s, VolumeOperation operation, CancellationToken ct)
+    public static async Task<VolumeOperation> FollowAsync(Session s, VolumeOperation operation, CancellationToken ct, Reader? read = null)
     {
         TextWriter output = s.Json ? s.Errors : s.Output;
         bool redraws = !s.Json && s.Around.IsTerminal();
         string printed = "";
-        operation = await UntilAsync(s, operation, HasEnded, ct);
+        operation = await UntilAsync(s, operation, HasEnded, ct, read);
         output.Write(redraws ? ClearLine : "");
         foreach (string warning in operation.Warnings)
         {
@@ -78,7 +85,7 @@ internal static class OperationCalls
             string step = current.State == State.Queued ? "queued" : OneLine.Of(current.Step);
             if (current != operation && step.Length > 0 && (redraws || step != printed))
             {
-                string line = $"{current.Volumes[0]}: {printed = step}";
+                string line = $"{VolumeBackups.StackOf(current.Volumes[0]) ?? current.Volumes[0]}: {printed = step}";
                 output.Write(redraws ? $"{ClearLine}{line} ({ByteSizes.Format((long)current.TransferredBytes)} so far)" : line + "\n");
                 output.Flush();
             }
@@ -89,16 +96,16 @@ internal static class OperationCalls
     public static string FailureOf(VolumeOperation operation) => OneLine.Of($"the {operation.Description} failed: {operation.Error}");
 
     public static async Task<VolumeOperation> UntilAsync(
-        Session s, VolumeOperation operation, Func<VolumeOperation, bool> isMet, CancellationToken ct)
+        Session s, VolumeOperation operation, Func<VolumeOperation, bool> isMet, CancellationToken ct, Reader? read = null)
     {
         using var timer = new PeriodicTimer(PollInterval, s.Time);
-        var request = new GetVolumeOperationRequest { Id = operation.Id };
+        read ??= (id, token) => CallAsync(s, (c, options) => c.GetAsync(new() { Id = id }, options), token);
         DateTimeOffset lastResponse = s.Now;
         while (!isMet(operation) && await timer.WaitForNextTickAsync(ct))
         {
             try
             {
-                (operation, lastResponse) = (await CallAsync(s, (c, options) => c.GetAsync(request, options), ct), s.Now);
+                (operation, lastResponse) = (await read(operation.Id, ct), s.Now);
             }
             catch (RpcException e) when (e.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal)
             {

@@ -44,8 +44,12 @@ internal static class OperationCommands
     private static async Task CancelAsync(Session s, CancellationToken ct)
     {
         var request = new CancelVolumeOperationRequest { Volume = s.One(Name, VolumeCommands.NameMissing) };
-        VolumeOperation operation = await CallAsync(s, (c, options) => c.CancelAsync(request, options), ct);
-        operation = await UntilAsync(s, operation, static o => o.EndedAt is not null, ct);
+        await FinishCancelAsync(s, await CallAsync(s, (c, options) => c.CancelAsync(request, options), ct), ct);
+    }
+
+    public static async Task FinishCancelAsync(Session s, VolumeOperation operation, CancellationToken ct, Reader? read = null)
+    {
+        operation = await UntilAsync(s, operation, static o => o.EndedAt is not null, ct, read);
         operation.Warnings.ToList().ForEach(warning => s.Around.Warn(OneLine.Of(warning)));
         s.Output.WriteLine(s.Json ? JsonText.Of(operation) : OneLine.Of($"The {operation.Description} has ended: {operation.Error}"));
     }
@@ -70,13 +74,14 @@ internal static class OperationCommands
             ["Volume", "Repository", "Schedule", "Keep", "Last Success", "Next", "Status"],
             b =>
             [
-                b.Volume, b.Location, $"{b.Schedule} {b.TimeZone}".TrimEnd(), b.Keep == 0 ? "all" : $"{b.Keep}",
+                b.Volume, b.Location, $"{b.Schedule} {b.TimeZone}".TrimEnd(), KeepOf(b),
                 b.SucceededAt is null ? "never" : HumanTime.Ago(b.SucceededAt, s.Now), HumanTime.Ago(b.NextAt, s.Now), StatusOf(b, s.Now),
             ]);
         List<string> unprotected =
         [
             .. (await VolumeCommands.TryReadAllAsync(s, ct)).Where(static volume => volume.Copies.Any(static c => c.Services.Count > 0))
-                .Select(static volume => volume.Name).Except(list.Schedules.Select(static schedule => schedule.Volume)),
+                .Select(static volume => volume.Name).Except(
+                    list.Schedules.SelectMany(static schedule => schedule.Volumes.Append(schedule.Volume))),
         ];
         if (unprotected.Count > 0)
         {
@@ -84,7 +89,14 @@ internal static class OperationCommands
         }
     }
 
-    private static string StatusOf(BackupSchedule schedule, DateTimeOffset now) => schedule switch
+    public static string KeepOf(BackupSchedule schedule) => schedule switch
+    {
+        { Retention: { } keep } => $"{keep.Daily} daily, {keep.Weekly} weekly, {keep.Monthly} monthly",
+        { Keep: 0 } => "all",
+        _ => $"{schedule.Keep}",
+    };
+
+    public static string StatusOf(BackupSchedule schedule, DateTimeOffset now) => schedule switch
     {
         { SuspendedBecause.Length: > 0 } => $"suspended: {schedule.SuspendedBecause}",
         { Error.Length: > 0 } => $"failed: {schedule.Error}",
@@ -112,7 +124,7 @@ internal static class OperationCommands
             ]);
     }
 
-    private static void Write<T>(Session s, IEnumerable<T> rows, string[] header, Func<T, string[]> cells)
+    public static void Write<T>(Session s, IEnumerable<T> rows, string[] header, Func<T, string[]> cells)
         where T : class, Google.Protobuf.IMessage
     {
         if (s.Json)

@@ -7,7 +7,7 @@ namespace Skep.Acceptance.Examples;
 /// <summary>The shop on three managers that are also brokers and routers. The user's engine and pebble are on a fourth machine.</summary>
 internal sealed class ShopCluster(LanCluster cluster) : IAsyncDisposable
 {
-    private const string Host = "shop.example.com";
+    public const string Host = "shop.example.com";
 
     private Authority? _authority;
     private string[] _client = [];
@@ -17,13 +17,15 @@ internal sealed class ShopCluster(LanCluster cluster) : IAsyncDisposable
 
     public string Source => Path.Combine(cluster.Skep.Directory, "shop");
 
-    public static Task<LanCluster> StartNodesAsync()
+    public static Task<LanCluster> StartNodesAsync(int count = 3)
     {
         Assert.SkipWhen(Authority.WhyNot is not null, Authority.WhyNot ?? "");
         ShopFiles.Need();
         Encrypted_traffic.NeedWireGuard();
         return LanCluster.StartAsync(
-            3, static _ => ["--streams", "9092", "--coordination", "2181", "--router-http", ":80", "--router-https", ":443"], managers: 3);
+            count,
+            static _ => ["--streams", "9092", "--coordination", "2181", "--router-http", ":80", "--router-https", ":443"],
+            managers: count);
     }
 
     public async Task PrepareAsync()

@@ -7,8 +7,11 @@ internal static class ShopFiles
 {
     private static readonly string[] Modules = ["confluent_kafka", "flask", "kazoo", "psycopg2", "waitress"];
 
+    private static string BaseImages => Path.Combine(Repository.Root, "tests/Skep.Acceptance/Examples/base-images.sh");
+
     public static void Need()
     {
+        Assert.SkipUnless(File.Exists("/usr/bin/restic"), "needs Debian's restic");
         Assert.SkipWhen(ImageTar.PostgresHome is null, "there is no PostgreSQL server (Debian: postgresql)");
         foreach (string module in Modules)
         {
@@ -24,10 +27,9 @@ internal static class ShopFiles
         await File.WriteAllTextAsync(Path.Combine(target, "db-password.txt"), $"{Guid.NewGuid():N}\n");
     }
 
-    public static Task ImportBaseImagesAsync(DockerEngine builder, params IEnumerable<DockerEngine> nodes)
-    {
-        string script = Path.Combine(Repository.Root, "tests/Skep.Acceptance/Examples/base-images.sh");
-        return Task.WhenAll(
-            Tool.RunAsync(script, "debian", builder.Socket), Tool.RunAsync(script, ["postgres", .. nodes.Select(static n => n.Socket)]));
-    }
+    public static Task ImportBaseImagesAsync(DockerEngine builder, params IEnumerable<DockerEngine> nodes) =>
+        Task.WhenAll(Tool.RunAsync(BaseImages, "debian", builder.Socket), ImportPostgresAsync(nodes));
+
+    public static Task ImportPostgresAsync(params IEnumerable<DockerEngine> nodes) =>
+        Tool.RunAsync(BaseImages, ["postgres", .. nodes.Select(static n => n.Socket)]);
 }

@@ -15,7 +15,15 @@ public sealed class The_shop_on_three_machines(ITestOutputHelper output)
     };
 
     [Fact]
-    public async Task Stores_every_acknowledged_order_once_through_an_update_a_drain_a_move_a_killed_leader_and_a_restore()
+    public async Task Stores_every_acknowledged_order_once_through_an_update_a_drain_a_move_a_killed_leader_and_the_loss_of_all()
+    {
+        using var disaster = new ShopDisaster();
+        await RunUntilDestroyedAsync(disaster);
+
+        await disaster.RestoreOnANewMachineAsync();
+    }
+
+    private async Task RunUntilDestroyedAsync(ShopDisaster disaster)
     {
         await using LanCluster c = await ShopCluster.StartNodesAsync();
         await using var shop = new ShopCluster(c);
@@ -35,6 +43,7 @@ public sealed class The_shop_on_three_machines(ITestOutputHelper output)
                 var round = new ShopRound(c, shop, customers, output);
                 await RunRoundsAsync(c, round);
                 await round.MaintainAsync();
+                await disaster.BackUpAsync(shop, customers);
             }
 
             string total = $">{customers.Acknowledged.Length} sold";

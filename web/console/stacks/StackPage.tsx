@@ -19,6 +19,7 @@ import { Access } from "./Access";
 import { Deployments } from "./Deployments";
 import { actionText, StackState, StepState } from "./DeploymentState";
 import { DEPLOY_PATH, STACK_LABEL } from "./names";
+import { StackBackups } from "./StackBackups";
 import { StackLogs } from "./StackLogs";
 import { StopButtons } from "./StopButtons";
 import { explained } from "./support";
@@ -29,7 +30,7 @@ export function StackPage({ name, tab }: { name: string; tab?: string }) {
   if (!stack.response)
     return (
       <Page title={name}>
-        <Pending error={explained(stack)} />
+        {tab === "backups" && stack.code === "NotFound" ? <StackBackups name={name} /> : <Pending error={explained(stack)} />}
       </Page>
     );
 
@@ -37,6 +38,7 @@ export function StackPage({ name, tab }: { name: string; tab?: string }) {
   const canChange =
     rights.has("OPERATOR", { [STACK_LABEL]: name }) ||
     (services.length > 0 && services.every((service) => rights.has("OPERATOR", service.labels)));
+  const isOverview = tab !== "logs" && tab !== "backups";
   const actions = (
     <>
       <a class="button" href={pathTo("stacks", DEPLOY_PATH, name)}>
@@ -52,18 +54,19 @@ export function StackPage({ name, tab }: { name: string; tab?: string }) {
     <Page title={name} state={<StackState services={services} deployment={deployment} />} actions={canChange && actions}>
       <ErrorNote error={stack.error} />
       <nav class="tabs" aria-label="Stack">
-        <a href={pathTo("stacks", name)} aria-current={tab === "logs" ? undefined : "page"}>
+        <a href={pathTo("stacks", name)} aria-current={isOverview ? "page" : undefined}>
           Overview
         </a>
         <a href={pathTo("stacks", name, "logs")} aria-current={tab === "logs" ? "page" : undefined}>
           Logs
         </a>
+        <a href={pathTo("stacks", name, "backups")} aria-current={tab === "backups" ? "page" : undefined}>
+          Backups
+        </a>
       </nav>
-      {tab === "logs" ? (
-        <StackLogs name={name} services={services} />
-      ) : (
-        <Overview name={name} stack={stack.response} canChange={canChange} />
-      )}
+      {tab === "logs" && <StackLogs name={name} services={services} />}
+      {tab === "backups" && <StackBackups name={name} />}
+      {isOverview && <Overview name={name} stack={stack.response} canChange={canChange} />}
     </Page>
   );
 }

@@ -1,8 +1,10 @@
 import type { StackRow } from "@contracts";
 import { useWatch } from "../api/watch";
+import { ask } from "../frame/Dialog";
 import { StackLink } from "../frame/Links";
-import { pathTo } from "../frame/route";
+import { goTo, pathTo } from "../frame/route";
 import { Command } from "../parts/Command";
+import { Field } from "../parts/Form";
 import { Card, Page } from "../parts/Layout";
 import { ErrorNote, Pending, State } from "../parts/State";
 import { Detailed, Table } from "../parts/Table";
@@ -21,9 +23,12 @@ export function StacksPage() {
       title="Stacks"
       actions={
         canDeploy && (
-          <a class="button primary" href={pathTo("stacks", DEPLOY_PATH)}>
-            Deploy a stack
-          </a>
+          <>
+            <button onClick={findBackups}>Restore a stack</button>
+            <a class="button primary" href={pathTo("stacks", DEPLOY_PATH)}>
+              Deploy a stack
+            </a>
+          </>
         )
       }
     >
@@ -35,6 +40,18 @@ export function StacksPage() {
     </Page>
   );
 }
+
+const findBackups = () =>
+  ask({
+    title: "Restore a stack",
+    body: <Field label="Name" name="name" hint="The stack that was backed up. It need not exist any more." />,
+    submit: "Show its backups",
+    run(entries) {
+      goTo("stacks", entries.text("name").trim(), "backups");
+      return Promise.resolve();
+    },
+    done: "",
+  });
 
 function StackTable({ stacks }: { stacks?: StackRow[] }) {
   return (

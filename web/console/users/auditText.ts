@@ -13,6 +13,12 @@ const PHRASES: Record<string, string> = {
   "People/AllowOpenId": "Allow OpenID Connect",
   "Why/WhyNetwork": "Test network path",
   "Managers/Backup": "Back up cluster",
+  "StackBackups/Backup": "Back up stack",
+  "StackBackups/Cancel": "Cancel backup or restore",
+  "StackBackups/PrepareRestore": "Read backup",
+  "StackBackups/Restore": "Restore stack",
+  "BackupRepositories/Put": "Set repository",
+  "BackupRepositories/Remove": "Remove repository",
 };
 
 const spaced = (name: string) => name.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);

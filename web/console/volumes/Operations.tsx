@@ -11,17 +11,32 @@ import { bytes, words } from "../text/format";
 
 const TONES: Record<VolumeOperation_State, Tone> = { QUEUED: "idle", RUNNING: "busy", SUCCEEDED: "good", FAILED: "bad", CANCELED: "idle" };
 
+function problemOf(schedule: BackupSchedule, now: number): string | undefined {
+  if (schedule.suspended_because) return "suspended";
+  if (schedule.error) return "failed";
+  if (Date.parse(schedule.overdue_at ?? "") <= now) return "overdue";
+  return schedule.gap && "incomplete";
+}
+
+export function ScheduleState({ schedule }: { schedule: BackupSchedule }) {
+  const problem = problemOf(schedule, useNow());
+  return (
+    <Detailed detail={schedule.suspended_because ?? schedule.error ?? (schedule.gap && `The backup ${schedule.gap}`)}>
+      <State tone={problem ? "bad" : "good"}>{problem ?? "on schedule"}</State>
+    </Detailed>
+  );
+}
+
+export function OperationState({ operation: { state = "QUEUED", error, step, warnings = [] } }: { operation: VolumeOperation }) {
+  return (
+    <Detailed detail={[error ?? step, ...warnings].filter(Boolean).join("; ")}>
+      <State tone={TONES[state]}>{words(state)}</State>
+    </Detailed>
+  );
+}
+
 export function Backups() {
   const schedules = useWatch("VolumeOperations/ListSchedules", {});
-  const now = useNow();
-  function stateOf({ suspended_because: suspended, error, overdue_at: overdue = "" }: BackupSchedule) {
-    const problem = suspended ? "suspended" : error ? "failed" : Date.parse(overdue) <= now && "overdue";
-    return (
-      <Detailed detail={suspended ?? error}>
-        <State tone={problem ? "bad" : "good"}>{problem || "on schedule"}</State>
-      </Detailed>
-    );
-  }
   return (
     <TableCard
       title="Backup schedules"
@@ -40,7 +55,7 @@ export function Backups() {
           ),
           "extra",
         ],
-        ["State", stateOf, "wide"],
+        ["State", (schedule) => <ScheduleState schedule={schedule} />, "wide"],
         ["Last success", (schedule) => <Ago time={schedule.succeeded_at} />],
       ]}
     />
@@ -58,14 +73,7 @@ export function Operations({ canChange }: { canChange: boolean }) {
       empty="There have been none recently."
       columns={[
         ["Operation", (operation) => operation.description],
-        [
-          "State",
-          ({ state = "QUEUED", error, step }) => (
-            <Detailed detail={error ?? step}>
-              <State tone={TONES[state]}>{words(state)}</State>
-            </Detailed>
-          ),
-        ],
+        ["State", (operation) => <OperationState operation={operation} />],
         ["Transferred", (operation) => bytes(operation.transferred_bytes), "extra number"],
         ["Started", (operation) => <Ago time={operation.created_at} />, "extra"],
         ["Actions", (operation) => canChange && !operation.ended_at && <button onClick={() => cancel(operation)}>Stop</button>, "buttons"],

@@ -16,6 +16,7 @@ import { Ago } from "../parts/Time";
 import { words } from "../text/format";
 import { useRights } from "../users/permissions";
 import { Backups, Operations } from "./Operations";
+import { Repositories } from "./Repositories";
 
 export function VolumesPage() {
   const [after, setAfter] = useQuery("after");
@@ -77,6 +78,7 @@ export function VolumesPage() {
         ]}
       />
       <Backups />
+      <Repositories />
       <Operations canChange={canChange} />
       <Command line="swarmctl volume ls" />
     </Page>

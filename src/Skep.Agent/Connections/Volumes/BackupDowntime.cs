@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Agent.Tasks;
 using Skep.Specs;
+using Skep.V1;
 
 namespace Skep.Agent.Connections;
 
@@ -20,10 +21,10 @@ internal sealed class BackupDowntime : IDisposable
 
     /// <summary>Call it when the successors are prepared, before their predecessors stop.</summary>
     /// <param name="hasOperation">Whether another operation is using a volume.</param>
-    public BackupDowntime(Worker worker, string volume, TimeSpan limit, Func<string, bool> hasOperation, TimeProvider time)
+    public BackupDowntime(Worker worker, VolumeSessionRequest session, TimeSpan limit, Func<string, bool> hasOperation, TimeProvider time)
     {
         (_worker, _hasOperation) = (worker, hasOperation);
-        _successors = [.. Tasks.Where(task => IsPrepared(task) && NamedVolumes.MountedBy(task).Contains(volume)).Select(static t => t.Id)];
+        _successors = [.. Tasks.Where(task => IsPrepared(task) && Uses(task, session)).Select(static t => t.Id)];
         _deadline = time.CreateTimer(_ => End(), null, limit + LeaderFirst, Timeout.InfiniteTimeSpan);
     }
 
@@ -45,6 +46,10 @@ internal sealed class BackupDowntime : IDisposable
     }
 
     public void Dispose() => _deadline.Dispose();
+
+    private static bool Uses(SwarmTask task, VolumeSessionRequest session) => session.Directory.Length > 0
+        ? HostBinds.PathsOf(task.Spec).Exists(path => HostBinds.IsWithin(path, session.Directory))
+        : NamedVolumes.MountedBy(task).Contains(session.Volume);
 
     private static bool IsPrepared(SwarmTask task) => task is { DesiredState: TaskState.Ready, Status.State: TaskState.Ready };
 }

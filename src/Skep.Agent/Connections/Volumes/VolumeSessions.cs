@@ -19,7 +19,9 @@ internal sealed partial class VolumeSessions(
     public async Task<ConnectionEnd> CarryAsync(VolumeSessionRequest request, ClientFrames leader, IClientStreamWriter<TaskFrame> responses)
     {
         var session = new Session(
-            CancellationTokenSource.CreateLinkedTokenSource(leader.Gone), new(TaskCreationOptions.RunContinuationsAsynchronously));
+            request.OperationId,
+            CancellationTokenSource.CreateLinkedTokenSource(leader.Gone),
+            new(TaskCreationOptions.RunContinuationsAsynchronously));
         Task previous = request.OperationId.Length > 0 ? Supersede(request.Volume, session) : Task.CompletedTask;
         var steps = new VolumeSteps(request, volumes, new(worker), cacheDirectory, time);
         BackupDowntime? downtime = null;
@@ -53,16 +55,18 @@ internal sealed partial class VolumeSessions(
             {
                 return await steps.RunAsync(step, input, output, ct);
             }
-            downtime ??= new(worker, request.Volume, step.MaxDowntime.ToTimeSpan(), volume => HasOtherSession(volume, session), time);
+            downtime ??= new(
+                worker, request, step.MaxDowntime.ToTimeSpan(), volume => HasOtherOperation(volume, request.OperationId), time);
             return new();
         }
     }
 
-    private bool HasOtherSession(string volume, Session own)
+    // The backup of a stack has a session for each of a task's volumes.
+    private bool HasOtherOperation(string volume, string operationId)
     {
         lock (_gate)
         {
-            return _latest.GetValueOrDefault(volume) is { } latest && latest != own;
+            return _latest.GetValueOrDefault(volume) is { } latest && latest.OperationId != operationId;
         }
     }
 
@@ -102,5 +106,5 @@ internal sealed partial class VolumeSessions(
     [LoggerMessage(8930, LogLevel.Warning, "an operation on volume {Volume} failed: {Reason}")]
     private static partial void LogFailed(ILogger logger, string volume, string reason);
 
-    private sealed record Session(CancellationTokenSource Ending, TaskCompletionSource Ended);
+    private sealed record Session(string OperationId, CancellationTokenSource Ending, TaskCompletionSource Ended);
 }

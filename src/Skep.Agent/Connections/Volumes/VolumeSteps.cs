@@ -12,6 +12,7 @@ namespace Skep.Agent.Connections;
 internal sealed class VolumeSteps(
     VolumeSessionRequest session, IVolumeDirectories? volumes, DumpCommands commands, string cacheDirectory, TimeProvider time)
 {
+    private readonly DirectorySteps? _directory = session.Directory.Length > 0 ? new(session.Directory) : null;
     private TreeSender? _sender;
     private VolumeDirectory? _staged;
 
@@ -21,6 +22,11 @@ internal sealed class VolumeSteps(
 
     public Task<VolumeStepResult> RunAsync(VolumeStep step, Stream input, Stream output, CancellationToken ct) => step.Action switch
     {
+        StepAction.Claim when _directory is not null =>
+            WithoutResult(BlockingWork.RunAsync(() => _directory.Claim(mayReplace: step.ReplacedVolume.Length > 0))),
+        StepAction.CheckUnused when _directory is not null => WithoutResult(Engine.CheckPathUnwrittenAsync(_directory.Path, ct)),
+        StepAction.Activate when _directory is not null => ActivateDirectoryAsync(_directory, step.ReplacedVolume, ct),
+        StepAction.Copy when _directory?.IsOnDisk == false => Task.FromResult(new VolumeStepResult { IsNoDirectory = true }),
         StepAction.Measure => MeasureAsync(ct),
         StepAction.Claim when step.ReplacedVolume.Length > 0 => WithoutResult(SetAsideAsync(step.ReplacedVolume, ct)),
         StepAction.Claim => WithoutResult(ClaimAsync(session.Volume, ct)),
@@ -34,6 +40,8 @@ internal sealed class VolumeSteps(
         StepAction.CheckUnused when step.AllowsReaders => WithoutResult(Engine.CheckUnwrittenAsync(session.Volume, ct)),
         StepAction.CheckUnused => WithoutResult(Engine.CheckUnusedAsync(session.Volume, ct)),
         StepAction.Mark => WithoutResult(Engine.MarkAsync(session.Volume, step.Identity, ct)),
+        StepAction.Copy => CopyAsync(ct),
+        StepAction.BackUp when step.FromCopy => RepositoryOf(step).BackUpAsync(Staged, ct, fromCopy: true),
         StepAction.BackUp => BackUpAsync(step, ct),
         StepAction.Fetch => FetchAsync(step, ct),
         _ => RepositorySteps.RunAsync(RepositoryOf(step), step, ct),
@@ -50,6 +58,10 @@ internal sealed class VolumeSteps(
     // The data may have vanished since the node's last report.
     private async Task<VolumeDirectory> ExistingAsync(CancellationToken ct)
     {
+        if (_directory is not null)
+        {
+            return _directory.Existing;
+        }
         VolumeDirectory volume = await Engine.FindAsync(session.Volume, ct)
             ?? throw new IOException($"the engine has no volume {session.Volume}");
         if (session.Identity is { } expected && !(await Engine.InspectAsync(session.Volume, ct)).Identity.Satisfies(expected))
@@ -66,6 +78,26 @@ internal sealed class VolumeSteps(
         await BlockingWork.RunAsync(() => size = TreeSender.Measure(directory, ct));
         _sender = new(directory, size, time);
         return new() { SizeBytes = (ulong)size };
+    }
+
+    private async Task<VolumeStepResult> CopyAsync(CancellationToken ct)
+    {
+        VolumeDirectory volume = await ExistingAsync(ct);
+        if (_staged is null)
+        {
+            // The volume grows meanwhile.
+            long size = (long)(await MeasureAsync(ct)).SizeBytes;
+            await BlockingWork.RunAsync(volume.DeleteStaging);
+            if (!volume.HasSpaceFor(size + (size / 10)))
+            {
+                return new() { LacksSpace = true };
+            }
+            _staged = volume;
+            volume.Stage(size);
+        }
+        Task<long> copied = null!;
+        await Staged.WriteWithoutSyncAsync(token => copied = LocalTreeCopy.RunAsync(_sender!, Staged.StagedTree, token), time, ct);
+        return new() { SizeBytes = (ulong)await copied };
     }
 
     private async Task<VolumeDirectory> ClaimAsync(string name, CancellationToken ct)
@@ -90,12 +122,12 @@ internal sealed class VolumeSteps(
         }
     }
 
-    private Task<VolumeDirectory> CreateAsync(string name, CancellationToken ct) =>
-        Engine.CreateAsync(name, name == session.Volume ? session.Owner : "", ct);
+    // Data that is set aside keeps its owner.
+    private Task<VolumeDirectory> CreateAsync(string name, CancellationToken ct) => Engine.CreateAsync(name, session.Owner, ct);
 
     private async Task StageAsync(long sizeBytes, CancellationToken ct)
     {
-        _staged = await CreateAsync(session.Volume, ct);
+        _staged = _directory?.Create() ?? await CreateAsync(session.Volume, ct);
         await BlockingWork.RunAsync(() => _staged.Stage(sizeBytes));
     }
 
@@ -122,6 +154,14 @@ internal sealed class VolumeSteps(
         Staged.Activate(replaced);
     }
 
+    private async Task<VolumeStepResult> ActivateDirectoryAsync(DirectorySteps directory, string suffix, CancellationToken ct)
+    {
+        await Engine.CheckPathUnwrittenAsync(directory.Path, ct);
+        ct.ThrowIfCancellationRequested();
+        string? replaced = directory.Activate(Staged, suffix);
+        return replaced is null ? new() : new() { Warnings = { $"the earlier files are kept in {replaced}" } };
+    }
+
     private async Task<VolumeStepResult> DiscardAsync(CancellationToken ct)
     {
         if (await Engine.FindAsync(session.Volume, ct) is not { } volume)
@@ -139,7 +179,8 @@ internal sealed class VolumeSteps(
 
     private ResticRepository RepositoryOf(VolumeStep step) =>
         step.Repository?.Location.Contains($"/volumes/{session.Volume}/{VolumeDirectory.DataName}/", StringComparison.Ordinal) == true
-            ? throw new IOException("the repository is inside the volume, and would be lost with it; choose another directory")
+        || (_directory is not null && HostBinds.IsWithin(step.Repository?.Location ?? "", _directory.Path))
+            ? throw new IOException("the repository is inside the data, and would be lost with it; choose another directory")
             : new(step.Repository ?? new(), step.ClusterId, cacheDirectory, time);
 
     private async Task<VolumeStepResult> BackUpAsync(VolumeStep step, CancellationToken ct) => step.Command.Length > 0

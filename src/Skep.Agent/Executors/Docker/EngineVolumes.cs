@@ -134,6 +134,16 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     public Task CheckUnwrittenAsync(string name, CancellationToken ct) =>
         CheckNoUserAsync(name, container => container.Mounts?.Any(mount => mount.Name == name && mount.RW) != false, ct);
 
+    public async Task CheckPathUnwrittenAsync(string path, CancellationToken ct)
+    {
+        IList<ContainerListResponse> running = await ListAsync(new(), ct);
+        if (running.FirstOrDefault(c => c.Mounts?.Any(m => m.RW
+            && HostBinds.IsWithin(m.Source?.TrimEnd('/') ?? "", path)) == true) is { } writer)
+        {
+            throw new IOException($"container {NameOf(writer)} is running with the directory {path}; stop it first");
+        }
+    }
+
     /// <summary>Waits for the containers of this node's removed tasks, which the managers forget before the engine has.</summary>
     public async Task RemoveAsync(string name, CancellationToken ct)
     {

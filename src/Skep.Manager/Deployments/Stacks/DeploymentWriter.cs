@@ -69,7 +69,7 @@ internal static class DeploymentWriter
                 {
                     writes.Dequeue().Write(tx);
                 }
-                while (writes.TryPeek(out (int Bytes, Action<WriteTransaction>) next) && tx.ChangeCount < ClusterStore.MaxChanges - 5
+                while (writes.TryPeek(out (int Bytes, Action<WriteTransaction>) next) && tx.ChangeCount < ClusterStore.MaxChanges - 7
                     && tx.SizeBytes + next.Bytes + OverheadBytes <= MaxBatchBytes);
             });
         }
@@ -86,6 +86,7 @@ internal static class DeploymentWriter
             {
                 throw Changed("the stack's volumes or grants have changed");
             }
+            planned.Backups.Write(tx);
             StoredDeployments.Drafts.Remove(tx, deployment.Id);
             DeploymentHistory.Add(tx, planned);
             StoredDeployments.Put(tx, deployment);

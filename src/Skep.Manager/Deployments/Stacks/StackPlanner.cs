@@ -16,26 +16,6 @@ using Action = Skep.V1.PlannedObject.Types.Action;
 
 namespace Skep.Manager.Stacks;
 
-/// <summary>A plan, with what a Deploy call stores if it has no errors.</summary>
-/// <param name="Previous">The deployment that it replaces, or null.</param>
-/// <param name="Created">The new networks, secrets and configs.</param>
-/// <param name="Specs">The spec that each step applies, by the step's position.</param>
-internal sealed record PlannedDeployment(
-    StackPlan Plan, StoredDeployment Deployment, StoredDeployment? Previous, List<IStoreObject> Created, Dictionary<int, ServiceSpec> Specs)
-{
-    /// <summary>The new record of the stack's project directories; null if it stays.</summary>
-    public StoredDirectories? Directories { get; set; }
-
-    public required AccessPlan Access { get; init; }
-
-    public DeploymentKeeping Keeping { get; set; } = new();
-
-    /// <summary>The number of the deployment that it returns to; 0 for none.</summary>
-    public ulong RollbackOf { get; init; }
-
-    public bool HasErrors => Plan.Errors.Count > 0 || Plan.Objects.Any(static o => o.Plan.Errors.Count > 0);
-}
-
 /// <summary>Plans the deployment of one request. It writes nothing.</summary>
 internal sealed class StackPlanner
 {
@@ -49,6 +29,7 @@ internal sealed class StackPlanner
     private readonly ClusterStore _store;
     private readonly WhySnapshot _cluster;
     private readonly DeployStackRequest _request;
+    private readonly RestoredData? _restored;
     private readonly LabelScope _scope;
     private readonly StackObjects _objects;
     private readonly ResolvedStack _stack;
@@ -62,8 +43,15 @@ internal sealed class StackPlanner
     private readonly Dictionary<string, string> _newNames = new(StringComparer.Ordinal);
     private bool _hasInvalidObjects;
 
-    private StackPlanner(ClusterStore store, SharedFleet fleet, WhySnapshot cluster, DeployStackRequest request, CancellationToken ct)
+    private StackPlanner(
+        ClusterStore store,
+        SharedFleet fleet,
+        WhySnapshot cluster,
+        DeployStackRequest request,
+        RestoredData? restored,
+        CancellationToken ct)
     {
+        _restored = restored;
         (_store, _cluster, _request, _scope) = (store, cluster, request, new(request.AnyLabel));
         string name = request.Stack.Name;
         (IStoreLists all, StoredDeployment? previous) = store.Read(view => (store.CaptureLists(), StoredDeployments.Find(view, name)));
@@ -76,6 +64,7 @@ internal sealed class StackPlanner
         _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())), _placement.Choose);
         _inherited = new(_stack, _scope, new(() => _run.Found.Value.OfCompose(all.List<Node>())));
         _manual = new(previous, () => FindKept(previous!.Number), _objects);
+        BackupPlan backups = store.Read(view => new BackupPlan(view, request, access.After, isRestore: restored is not null, cluster.Now));
         var deployment = new StoredDeployment
         {
             Stack = name,
@@ -84,22 +73,36 @@ internal sealed class StackPlanner
             StartedAt = cluster.Now.ToTimestamp(),
             Timeout = request.Timeout ?? DefaultTimeout,
             AnyLabel = { request.AnyLabel },
+            Backup = backups.Settings,
+            Topics = { backups.Topics },
         };
         var plan = new StackPlan
         {
             Fingerprint = _stack.Fingerprint,
             Owner = access.After.Covers(request.AnyLabel) ? access.After.Owner : "",
             RoleLabels = { request.AnyLabel },
-            Errors = { access.Errors.All.Take(PlanLimits.MaxProblems) },
+            Errors = { access.Errors.All.Take(PlanLimits.MaxProblems), backups.Errors.All },
+            Warnings = { new[] { backups.Warning }.OfType<string>().Select(static text => new SpecProblem { Message = text }) },
         };
-        _result = new(plan, deployment, previous, [], []) { RollbackOf = request.RollbackTo, Access = access };
+        _result = new(plan, deployment, previous, [], [])
+        {
+            RollbackOf = request.RollbackTo,
+            Access = access,
+            Backups = backups,
+            ChooseNode = _placement.Choose,
+        };
     }
 
     /// <param name="request">A request that has passed <see cref="StackLimits.Check"/>.</param>
     public static PlannedDeployment Plan(
-        ClusterStore store, SharedFleet fleet, WhySnapshot cluster, DeployStackRequest request, CancellationToken ct)
+        ClusterStore store,
+        SharedFleet fleet,
+        WhySnapshot cluster,
+        DeployStackRequest request,
+        RestoredData? restored,
+        CancellationToken ct)
     {
-        var planner = new StackPlanner(store, fleet, cluster, request, ct);
+        var planner = new StackPlanner(store, fleet, cluster, request, restored, ct);
         planner.CheckRequest();
         planner.PlanObjects();
         planner.PlanServices();
@@ -360,6 +363,7 @@ internal sealed class StackPlanner
             }
             StoredStep step = AddStep(service.Name, action, service.Stored);
             (step.ReplacesTasks, step.OwesRestart) = (renewed.Contains(index), service.Stored is { } stored && owed.Contains(stored.Id));
+            step.ImageVolumes = _restored?.ImageVolumes.GetValueOrDefault(service.Name) ?? "";
             step.DependsOn.Add(dependencies.Concat(takeovers.StopsAwaitedBy(index)));
         }
         _run.Finish();

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Allocation;
 using Skep.Manager.Control;
+using Skep.Manager.VolumeOperations;
 using Skep.Specs.Stacks;
 using Skep.Store;
 using Skep.V1;
@@ -37,7 +38,11 @@ internal static class StackRemoval
         }
 
         // The deployment goes first, so that it creates no more services.
-        await store.UpdateAsync(tx => StoredDeployments.Kind.Remove(tx, StoredDeployments.KeyOf(request.Name)));
+        await store.UpdateAsync(tx =>
+        {
+            StoredDeployments.Kind.Remove(tx, StoredDeployments.KeyOf(request.Name));
+            BackupSchedules.RemoveOfStack(tx, request.Name);
+        });
         await StackSweeper.RemoveSpecsAsync(store, CancellationToken.None);
         List<Service> services = [.. members.OfType<Service>()];
         await store.BatchAsync(services, static (tx, service) =>

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.VolumeOperations;
 using Skep.Manager.Why;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -44,7 +45,12 @@ internal static class StackStops
 
     public static async Task<StopStackResponse> StartAsync(ClusterStore store, GetStackRequest request)
     {
-        List<string> marked = await MarkAsync(store, ServicesOf(store, request.Name, request.AnyLabel), static phase => phase switch
+        List<Service> services = ServicesOf(store, request.Name, request.AnyLabel);
+        if (store.Read(view => IncompleteRestores.WhyBlocked(view, request.Name)) is { } blocked)
+        {
+            throw Refusal.Precondition(blocked);
+        }
+        List<string> marked = await MarkAsync(store, services, static phase => phase switch
         {
             StoppedServices.Stopped => StoppedServices.Starting,
             StoppedServices.Stopping => null,

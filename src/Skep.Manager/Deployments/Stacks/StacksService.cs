@@ -48,22 +48,11 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     /// <summary>The state of each stack's latest deployment, for metrics.</summary>
     public IReadOnlyList<StackBrief> DeploymentStates() => StoredDeployments.States(store);
 
-    public override async Task<StackPlan> Plan(DeployStackRequest request, ServerCallContext context)
-    {
-        CancellationToken ct = context.CancellationToken;
-        List<SpecProblem> ofNodes = await PrepareAsync(request, ct);
-        StackPlan plan =
-            await InTurnAsync(() => Task.FromResult(StackPlanner.Plan(store, fleet, why.Digest.Snapshot(), request, ct).Plan), ct);
-        plan.Errors.Add(ofNodes);
-        return plan;
-    }
+    public override async Task<StackPlan> Plan(DeployStackRequest request, ServerCallContext context) =>
+        (await PlanAsync(request, restored: null, context.CancellationToken)).Plan;
 
-    public override async Task<DeployStackResponse> Deploy(DeployStackRequest request, ServerCallContext context)
-    {
-        CancellationToken ct = context.CancellationToken;
-        List<SpecProblem> ofNodes = await PrepareAsync(request, ct);
-        return await InTurnAsync(() => ChangeAsync(() => DeployAsync(request, ofNodes, Principal.Of(context).Author, ct), ct), ct);
-    }
+    public override Task<DeployStackResponse> Deploy(DeployStackRequest request, ServerCallContext context) =>
+        DeployAsync(request, restored: null, Principal.Of(context).Author, context.CancellationToken);
 
     public override Task<FindDirectoriesResponse> FindDirectories(FindDirectoriesRequest request, ServerCallContext context) =>
         Directories.FindAsync(request, context.CancellationToken);
@@ -164,7 +153,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     }
 
     public override Task<StopStackResponse> Stop(StopStackRequest request, ServerCallContext context) =>
-        ChangeAsync(() => StackStops.StopAsync(store, request, why.Digest.Snapshot()), context.CancellationToken);
+        StopAsync(request, context.CancellationToken);
 
     public override Task<StopStackResponse> Start(GetStackRequest request, ServerCallContext context) =>
         ChangeAsync(() => StackStops.StartAsync(store, request), context.CancellationToken);
@@ -185,6 +174,25 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         context.CancellationToken);
 
     internal static RpcException NotFound(string stack) => Refusal.NotFound($"stack {UserText.Short(stack)} not found");
+
+    internal async Task<PlannedDeployment> PlanAsync(DeployStackRequest request, RestoredData? restored, CancellationToken ct)
+    {
+        List<SpecProblem> ofNodes = await PrepareAsync(request, ct);
+        PlannedDeployment planned =
+            await InTurnAsync(() => Task.FromResult(StackPlanner.Plan(store, fleet, why.Digest.Snapshot(), request, restored, ct)), ct);
+        planned.Plan.Errors.Add(ofNodes);
+        return planned;
+    }
+
+    internal async Task<DeployStackResponse> DeployAsync(
+        DeployStackRequest request, RestoredData? restored, string author, CancellationToken ct)
+    {
+        List<SpecProblem> ofNodes = await PrepareAsync(request, ct);
+        return await InTurnAsync(() => ChangeAsync(() => StartDeploymentAsync(request, restored, ofNodes, author, ct), ct), ct);
+    }
+
+    internal Task<StopStackResponse> StopAsync(StopStackRequest request, CancellationToken ct) =>
+        ChangeAsync(() => StackStops.StopAsync(store, request, why.Digest.Snapshot()), ct);
 
     internal Deployer NewDeployer() => new(store, why.Digest, new(store, PullImage), _gate, time, logger);
 
@@ -223,13 +231,13 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         return errors.ConvertAll(static text => new SpecProblem { Field = "directories", Message = text, Code = Code });
     }
 
-    private async Task<DeployStackResponse> DeployAsync(
-        DeployStackRequest request, List<SpecProblem> ofNodes, string author, CancellationToken ct)
+    private async Task<DeployStackResponse> StartDeploymentAsync(
+        DeployStackRequest request, RestoredData? restored, List<SpecProblem> ofNodes, string author, CancellationToken ct)
     {
         // The commit before this call may have resumed it on another component's thread.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         WhySnapshot cluster = why.Digest.Snapshot();
-        PlannedDeployment planned = StackPlanner.Plan(store, fleet, cluster, request, ct);
+        PlannedDeployment planned = StackPlanner.Plan(store, fleet, cluster, request, restored, ct);
         if (request.Fingerprint.Length > 0 && request.Fingerprint != planned.Plan.Fingerprint)
         {
             throw new RpcException(new(StatusCode.Aborted, "the stack has changed since the plan was made: plan it again"));

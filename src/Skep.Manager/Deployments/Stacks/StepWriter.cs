@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Control;
+using Skep.Manager.Orchestration;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Routes;
@@ -81,6 +82,19 @@ internal static class StepWriter
         }
     }
 
+    // Tasks mount only those volumes of the label that a leader has recorded too.
+    private static void KeepRestoredVolumes(WriteTransaction tx, Service service, string label, Timestamp now)
+    {
+        var restored = new ServiceSpec { Annotations = new() { Labels = { [SkepLabels.ImageVolumes.Name] = label } } };
+        service.Spec = DataLabels.Copy([SkepLabels.ImageVolumes], restored, service.Spec);
+        ServiceData.Change(tx, service, found =>
+        {
+            found.KeptVolumes.Add(
+                [.. SkepLabels.Requested(restored).KeptVolumes.Select(static kept => kept.Name).Except(found.KeptVolumes)]);
+            found.KeptAt = now;
+        });
+    }
+
     // Returns why the step's action is not possible, or null.
     private static string? Apply(WriteTransaction tx, StoredDeployment deployment, StoredStep step, ServiceSpec? spec, Timestamp now)
     {
@@ -129,6 +143,10 @@ internal static class StepWriter
         {
             service.PreviousSpec = DataLabels.Copy([SkepLabels.Stopped], service.Spec, stored.PreviousSpec);
             service.PreviousSpecVersion = stored.PreviousSpecVersion;
+        }
+        if (step.ImageVolumes.Length > 0)
+        {
+            KeepRestoredVolumes(tx, service, step.ImageVolumes, now);
         }
         (step.ServiceId, step.SpecVersion) = (service.Id, StackObjects.SpecVersionOf(service));
 

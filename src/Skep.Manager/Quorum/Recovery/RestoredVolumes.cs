@@ -19,7 +19,7 @@ internal static class RestoredVolumes
         HashSet<string> nodes = [.. store.Nodes.Select(static node => node.Id)];
         List<Resource> kept =
         [
-            .. store.Resources.Where(static r => StoredVolumes.Operations.KeyOf(r) is null)
+            .. store.Resources.Where(static r => StoredVolumes.Operations.KeyOf(r) is null && StoredVolumes.ServiceHolds.KeyOf(r) is null)
                 .Where(r => StoredVolumes.Inventories.KeyOf(r) is not { } nodeId || nodes.Contains(nodeId))
                 .Where(r => !(isClone && StoredVolumes.Schedules.KeyOf(r) is not null)),
         ];

@@ -9,6 +9,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Problems;
 using Skep.Manager.Routing.Explanations;
 using Skep.Manager.Scheduling;
+using Skep.Manager.VolumeOperations;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
@@ -21,6 +22,8 @@ namespace Skep.Manager.Why;
 /// <param name="fleet">What the scheduler knows about the nodes.</param>
 public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, SharedFleet fleet, TimeProvider time) : Contract.WhyBase
 {
+    private const int MaxUnprotected = 20;
+
     /// <summary>The aggregates that are cached between calls. The lists share them.</summary>
     internal ClusterDigest Digest { get; } = new(store, waiting, fleet, time);
 
@@ -122,6 +125,9 @@ public sealed class WhyExplainer(ClusterStore store, WaitingTasks waiting, Share
             await Images.FindProblemsAsync(context.CancellationToken);
         }
         StatusProblems.AddTo(status, Problems.FindListed());
+        List<string> unprotected = request.OnlyCounts ? [] : store.Read(UnprotectedData.Find);
+        status.DataWithoutBackup.Add(unprotected.Take(MaxUnprotected));
+        status.MoreDataWithoutBackup = (uint)(unprotected.Count - status.DataWithoutBackup.Count);
         return status;
     }
 

@@ -79,6 +79,27 @@ internal sealed class ImagePusher(ImageParts parts)
         return (name!, image);
     }
 
+    /// <summary>Records an image from a backup, whose blobs the leader has leased. A tag that exists keeps its image.</summary>
+    public async Task RestoreAsync(BackedUpImage backedUp, IEnumerable<string> anyLabel, CancellationToken ct)
+    {
+        var request = new PushImageRequest { Labels = { backedUp.Labels }, AnyLabel = { anyLabel } };
+        var image = new ClusterImage(backedUp.Name, backedUp.Tag, null);
+        using var timeout = new CancellationTokenSource(ImageLimits.PushLease / 2, parts.Time);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+        if (await CopyAsync([.. StoredImages.BlobsOf(backedUp.Image)], ending.Token) is { } failure)
+        {
+            throw new IOException($"image {image.Name}:{image.Tag} was not stored, because {failure}");
+        }
+        await parts.WriteAsync(
+            tx =>
+            {
+                StoredImageName name = PushAccess.NameOf(tx, image, request);
+                string tag = name.Tags.Any(entry => entry.Tag == image.Tag) ? "" : image.Tag;
+                StoredImages.Tag(tx, name, tag, backedUp.Image, Timestamp.FromDateTimeOffset(parts.Time.GetUtcNow()));
+            },
+            ct);
+    }
+
     private static List<string> BlobsOf(PushImageRequest request) =>
         [.. request.LayerDigests.Concat(request.Digest.Length > 0 ? [request.Digest] : []).Distinct()];
 

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
 using Skep.Manager.Drains;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
@@ -28,6 +29,12 @@ internal static class StoredOperations
     /// <summary>Whether the operation makes a copy on a node that has none.</summary>
     public static bool MakesCopy(this VolumeOperation operation) =>
         operation.TargetNodeId.Length > 0 && operation.TargetNodeId != operation.NodeId;
+
+    public static bool IsOfStack(this VolumeOperation operation) => VolumeBackups.StackOf(operation.Volumes[0]) is not null;
+
+    /// <summary>The restore of a stack that has not ended, or null.</summary>
+    public static VolumeOperation? RestoreOf(IStoreView view, string stack) =>
+        ActiveOn(view, VolumeBackups.OfStack(stack)) is { Restore: not null, IsCommitted: false } stored ? stored.Operation : null;
 
     public static void Put(WriteTransaction tx, StoredVolumeOperation stored) =>
         StoredVolumes.Operations.Put(tx, stored.Operation.Id, stored);
@@ -63,8 +70,61 @@ internal static class StoredOperations
         return operation;
     }
 
-    public static void SetStage(WriteTransaction tx, StoredVolumeOperation stored, Stage stage) =>
-        Change(tx, stored.Operation, volume => volume.Hold?.Stage = stage > MinStageOf(stored) ? stage : MinStageOf(stored));
+    /// <summary>Adds volumes that have no operation to the backup of a stack, and the services that write to its directories.</summary>
+    public static void Lock(
+        WriteTransaction tx, StoredVolumeOperation stored, IEnumerable<string> volumes, IReadOnlyList<string> serviceIds)
+    {
+        VolumeOperation operation = stored.Operation;
+        operation.Volumes.Add([.. volumes.Except(operation.Volumes)]);
+        Change(tx, operation, volume =>
+        {
+            volume.Hold = new() { OperationId = operation.Id, Description = operation.Description };
+            volume.CopyFor("")?.OnlyTaskId = "";
+        });
+        foreach (string id in HeldServices(tx, operation).Except(serviceIds))
+        {
+            StoredVolumes.ServiceHolds.Remove(tx, id);
+        }
+        foreach (string id in serviceIds)
+        {
+            StoredVolumes.ServiceHolds.Put(tx, id, new() { OperationId = operation.Id, Description = operation.Description });
+        }
+    }
+
+    /// <summary>The IDs of the services that an operation holds for their directories.</summary>
+    public static List<string> HeldServices(IStoreLists view, VolumeOperation operation) => !operation.IsOfStack() ? []
+        : [.. StoredVolumes.ServiceHolds.All(view).Where(held => held.Value.OperationId == operation.Id).Select(static held => held.Key)];
+
+    /// <summary>Has the leader end the operation on a volume.</summary>
+    public static VolumeOperation Cancel(WriteTransaction tx, string volume)
+    {
+        StoredVolumeOperation stored = ActiveOn(tx, volume)
+            ?? throw Refusal.Precondition($"{VolumeBackups.Subject(volume)} has no operation in progress");
+        if (!CanCancel(stored))
+        {
+            throw Refusal.Precondition($"the {stored.Operation.Description} has taken effect, and cannot be canceled");
+        }
+        if (stored.Operation.Error.Length == 0)
+        {
+            (stored.IsCanceled, stored.Operation.Error) = (true, "it was canceled");
+            Put(tx, stored);
+        }
+        return stored.Operation;
+    }
+
+    public static bool CanCancel(StoredVolumeOperation stored) =>
+        stored is { IsCommitted: false, IsActivating: false, Operation.ReplacedVolume: "" };
+
+    public static void SetStage(WriteTransaction tx, StoredVolumeOperation stored, Stage stage)
+    {
+        VolumeOperation operation = stored.Operation;
+        Change(tx, operation, volume => volume.Hold?.Stage = stage > MinStageOf(stored) ? stage : MinStageOf(stored));
+        foreach (string id in HeldServices(tx, operation))
+        {
+            StoredVolumes.ServiceHolds.Put(
+                tx, id, new() { OperationId = operation.Id, Description = operation.Description, Stage = stage });
+        }
+    }
 
     /// <summary>Records the volume that is about to get the data from before a restore.</summary>
     public static void AddReplacedVolume(WriteTransaction tx, VolumeOperation operation, string name)
@@ -147,6 +207,7 @@ internal static class StoredOperations
         {
             Ended.Remove(tx, id);
         }
+        HeldServices(tx, operation).ForEach(id => StoredVolumes.ServiceHolds.Remove(tx, id));
         ContinueDrain(tx, stored, now);
         StoredVolumes.Operations.Remove(tx, operation.Id);
         Ended.Put(tx, operation.Id, operation);
@@ -181,7 +242,8 @@ internal static class StoredOperations
     // No task may start on a new volume before it has its data, nor while its node may be replacing the data.
     private static Stage MinStageOf(StoredVolumeOperation stored)
     {
-        bool lacksData = stored.WasBlocked || stored.Operation is { NodeId: "" } or { ReplacedVolume.Length: > 0 };
+        bool lacksData =
+            stored is { WasBlocked: true } or { Restore: not null, Operation: { NodeId: "" } or { ReplacedVolume.Length: > 0 } };
         return lacksData && !stored.IsCommitted ? Stage.Stopped : Stage.Locked;
     }
 

@@ -28,47 +28,30 @@ public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperatio
     public override Task<VolumeOperation> Move(MoveVolumeRequest request, ServerCallContext context)
     {
         List<NodeState> target = _fleet.Read(f => f.Nodes.Where(n => n.Node.Id == request.NodeId).Select(static n => n.Copy()).ToList());
-        return WriteAsync(tx => new MoveRequests(tx, target, _time.GetUtcNow()).Move(request));
+        return _operator.WriteAsync(tx => new MoveRequests(tx, target, _time.GetUtcNow()).Move(request));
     }
 
     public override async Task<VolumeOperationList> Evacuate(EvacuateNodeRequest request, ServerCallContext context)
     {
         List<NodeState> nodes = _fleet.Read(static f => f.Nodes.Select(static n => n.Copy()).ToList());
-        return new() { Operations = { await WriteAsync(tx => new MoveRequests(tx, nodes, _time.GetUtcNow()).Evacuate(request)) } };
+        return await _operator.WriteAsync(
+            tx => new VolumeOperationList { Operations = { new MoveRequests(tx, nodes, _time.GetUtcNow()).Evacuate(request) } });
     }
 
     public override Task<VolumeOperation> Backup(BackupVolumeRequest request, ServerCallContext context) =>
-        WriteAsync(tx => StoredOperations.Add(tx, BackupRequests.Backup(tx, request, _time.GetUtcNow())));
+        _operator.WriteAsync(tx => StoredOperations.Add(tx, BackupRequests.Backup(tx, request, _time.GetUtcNow())));
 
     public override Task<VolumeOperation> Restore(RestoreVolumeRequest request, ServerCallContext context) =>
-        WriteAsync(tx => StoredOperations.Add(tx, BackupRequests.Restore(tx, request, _time.GetUtcNow())));
+        _operator.WriteAsync(tx => StoredOperations.Add(tx, BackupRequests.Restore(tx, request, _time.GetUtcNow())));
 
-    public override Task<VolumeOperation> Get(GetVolumeOperationRequest request, ServerCallContext context) => Task.FromResult(WithProgress(
-        _store.Read(view => StoredVolumes.Operations.Find(view, request.Id)?.Operation ?? StoredOperations.Ended.Find(view, request.Id))
-        ?? throw Refusal.NotFound($"operation {UserText.Short(request.Id)} not found")));
+    public override Task<VolumeOperation> Get(GetVolumeOperationRequest request, ServerCallContext context) =>
+        Task.FromResult(_operator.Get(request.Id) ?? throw Refusal.NotFound($"operation {UserText.Short(request.Id)} not found"));
 
-    public override Task<VolumeOperationList> List(ListVolumeOperationsRequest request, ServerCallContext context)
-    {
-        IEnumerable<VolumeOperation> all = _store.Read(static view => StoredOperations.Ended.All(view).Select(static ended => ended.Value)
-            .Concat(StoredOperations.Active(view).Select(static stored => stored.Operation)));
-        return Task.FromResult(new VolumeOperationList { Operations = { all.Select(WithProgress).OrderBy(static o => o.CreatedAt) } });
-    }
+    public override Task<VolumeOperationList> List(ListVolumeOperationsRequest request, ServerCallContext context) =>
+        Task.FromResult(new VolumeOperationList { Operations = { _operator.List() } });
 
-    public override Task<VolumeOperation> Cancel(CancelVolumeOperationRequest request, ServerCallContext context) => WriteAsync(tx =>
-    {
-        StoredVolumeOperation stored = StoredOperations.ActiveOn(tx, request.Volume)
-            ?? throw Refusal.Precondition($"{VolumeBackups.Subject(request.Volume)} has no operation in progress");
-        if (stored.IsCommitted || stored.IsActivating || stored.Operation.ReplacedVolume.Length > 0)
-        {
-            throw Refusal.Precondition($"the {stored.Operation.Description} has taken effect, and cannot be canceled");
-        }
-        if (stored.Operation.Error.Length == 0)
-        {
-            (stored.IsCanceled, stored.Operation.Error) = (true, "it was canceled");
-            StoredOperations.Put(tx, stored);
-        }
-        return stored.Operation;
-    });
+    public override Task<VolumeOperation> Cancel(CancelVolumeOperationRequest request, ServerCallContext context) =>
+        _operator.WriteAsync(tx => StoredOperations.Cancel(tx, request.Volume));
 
     public override Task Download(
         GetVolumeOperationRequest request, IServerStreamWriter<VolumeData> responseStream, ServerCallContext context) =>
@@ -91,11 +74,11 @@ public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperatio
         }
         await UseRepositoryAsync(StepAction.OpenRepository, backup.Repository, backup.Volume, nodeId: "", context.CancellationToken);
         StoredBackupSchedule stored = BackupSchedules.From(request, _time.GetUtcNow());
-        return await WriteAsync(tx => BackupSchedules.Set(tx, stored));
+        return await _operator.WriteAsync(tx => BackupSchedules.Set(tx, stored));
     }
 
     public override Task<BackupSchedule> RemoveSchedule(RemoveBackupScheduleRequest request, ServerCallContext context) =>
-        WriteAsync(tx => BackupSchedules.Remove(tx, request.Volume));
+        _operator.WriteAsync(tx => BackupSchedules.Remove(tx, request.Volume));
 
     public override Task<BackupScheduleList> ListSchedules(ListBackupSchedulesRequest request, ServerCallContext context) =>
         Task.FromResult(new BackupScheduleList { Schedules = { _store.Read(BackupSchedules.WithGaps) } });
@@ -142,24 +125,4 @@ public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperatio
     private ClientTransfer TransferOf(string id, Func<StoredVolumeOperation, bool?> hasFile) =>
         _operator.Find(id) is { } attempt && hasFile(attempt.Stored) == true ? attempt.Client
         : throw Refusal.Precondition($"operation {UserText.Short(id)} is not running, or does not transfer a file in this direction");
-
-    private VolumeOperation WithProgress(VolumeOperation operation) =>
-        operation.EndedAt is null && _operator.Find(operation.Id) is { } attempt
-        ? new(operation) { Step = attempt.Step, TransferredBytes = attempt.TransferredBytes }
-        : operation;
-
-    private async Task<T> WriteAsync<T>(Func<WriteTransaction, T> change)
-    {
-        T result = default!;
-        try
-        {
-            await _store.UpdateAsync(tx => result = change(tx));
-        }
-        catch (StoreException e)
-        {
-            throw Refusal.From(e);
-        }
-        _operator.Wake();
-        return result;
-    }
 }

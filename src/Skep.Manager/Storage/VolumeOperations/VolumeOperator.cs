@@ -14,6 +14,9 @@ internal sealed class VolumeOperator(ClusterStore store, OpenVolumeSession open,
 {
     private const int MaxRunning = 16, MaxPerNode = 2;
 
+    // Backups of stacks, and as many restores. They wait for other operations, so they must leave room for them.
+    private const int MaxOfStacks = 4;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     // A new leader first learns which nodes are there.
@@ -25,7 +28,32 @@ internal sealed class VolumeOperator(ClusterStore store, OpenVolumeSession open,
     private HashSet<string> _overdue = [];
     private VolumeOperationMetrics? _metrics;
 
+    /// <summary>Does the work of a stack's backup or restore.</summary>
+    public Func<OperationAttempt, CancellationToken, Task> RunForStack { get; set; } =
+        static (_, _) => throw new IOException("this manager has no stacks");
+
     public void Wake() => _wake.Writer.TryWrite(true);
+
+    /// <summary>Adds or changes operations for a client.</summary>
+    public async Task<T> WriteAsync<T>(Func<WriteTransaction, T> change)
+    {
+        T result = default!;
+        await store.WriteAsync(tx => result = change(tx));
+        Wake();
+        return result;
+    }
+
+    /// <summary>An operation with its progress; null if there is none with that ID.</summary>
+    public VolumeOperation? Get(string id) =>
+        store.Read(view => StoredVolumes.Operations.Find(view, id)?.Operation ?? StoredOperations.Ended.Find(view, id)) is { } operation
+            ? WithProgress(operation)
+            : null;
+
+    /// <summary>The recent operations with their progress, the oldest first.</summary>
+    public IEnumerable<VolumeOperation> List() => store
+        .Read(static view => StoredOperations.Ended.All(view).Select(static ended => ended.Value)
+            .Concat(StoredOperations.Active(view).Select(static stored => stored.Operation)))
+        .Select(WithProgress).OrderBy(static operation => operation.CreatedAt);
 
     /// <summary>The attempt in progress; null while the operation is queued.</summary>
     public OperationAttempt? Find(string operationId) => _running.GetValueOrDefault(operationId).Runner?.Attempt;
@@ -124,7 +152,7 @@ internal sealed class VolumeOperator(ClusterStore store, OpenVolumeSession open,
             else if (stored is { Attempt: > 0 } or { IsCanceled: true } || HasCapacityFor(stored.Operation))
             {
                 // An earlier attempt may have left tasks stopped, so it never waits.
-                var runner = new OperationRunner(new(store, open, Time, stored), Time, Logger);
+                var runner = new OperationRunner(new(store, open, Time, stored), RunForStack, Time, Logger);
                 Task done = runner.RunAsync(ct);
                 _running[stored.Operation.Id] = (runner, done);
                 _ = done.ContinueWith(_ => Wake(), TaskScheduler.Default);
@@ -132,8 +160,23 @@ internal sealed class VolumeOperator(ClusterStore store, OpenVolumeSession open,
         }
     }
 
+    private VolumeOperation WithProgress(VolumeOperation operation) => operation.EndedAt is null && Find(operation.Id) is { } attempt
+        ? new(operation) { Step = attempt.Step, TransferredBytes = attempt.TransferredBytes }
+        : operation;
+
     private bool HasCapacityFor(VolumeOperation operation) => _running.Count < MaxRunning
+        && (!operation.IsOfStack() || MayStartForStack(operation))
         && NodesOf(operation).All(node => _running.Count(run => NodesOf(run.Value.Runner.Attempt.Operation).Contains(node)) < MaxPerNode);
+
+    // A backup would only wait for a deployment, and keep others from starting.
+    private bool MayStartForStack(VolumeOperation operation)
+    {
+        string key = SharedKinds.KeyOfStack(VolumeBackups.StackOf(operation.Volumes[0])!);
+        bool awaitsDeployment = operation.Kind == VolumeOperation.Types.Kind.Backup
+            && store.Read(view => SharedKinds.Deployments.Find(view, key))?.State == Deployment.Types.State.Running;
+        return !awaitsDeployment && _running.Values.Select(static run => run.Runner.Attempt.Operation)
+            .Count(other => other.IsOfStack() && other.Kind == operation.Kind) < MaxOfStacks;
+    }
 
     private static IEnumerable<string> NodesOf(VolumeOperation operation) =>
         new[] { operation.NodeId, operation.TargetNodeId }.Where(static id => id.Length > 0);

@@ -24,7 +24,7 @@ internal static class VolumeProblems
         return
         [
             .. OfFaults(view), .. OfLostTasks(view, now), .. OfHolds(view), .. OfBackups(schedules, now),
-            .. OfFailedOperations(view, schedules, now),
+            .. OfIncompleteRestores(view), .. OfFailedOperations(view, schedules, now),
         ];
     }
 
@@ -84,6 +84,15 @@ internal static class VolumeProblems
         where detail is not null
         select new Problem(ProblemKinds.VolumeOperation, record.Value.Name, ProblemSeverity.Warning, null, () => Text(
             record.Value.Name, "No task starts on the volume", AdviceFor(record.Value), detail));
+
+    private static IEnumerable<Problem> OfIncompleteRestores(IStoreView view) =>
+        from restore in IncompleteRestores.Failed(view)
+        let subject = VolumeBackups.OfStack(restore.Stack)
+        select new Problem(ProblemKinds.Volume, subject, ProblemSeverity.Critical, TimeSpan.Zero, () => Text(
+            subject,
+            "The stack was restored only in part, and does not start",
+            IncompleteRestores.AdviceFor(restore),
+            $"stack {restore.Stack} was restored only in part. {IncompleteRestores.AdviceFor(restore)}"));
 
     private static string AdviceFor(StoredVolume held) => held.Hold?.OperationId.Length > 0
         ? "See swarmctl volume operations"

@@ -14,12 +14,16 @@ namespace Skep.Manager.VolumeOperations;
 /// </summary>
 internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
 {
+    // Those on the operation's node that are held for their directories.
+    private List<Service> HeldServices { get; init; } = [];
+
     // The node may still have tasks of a service that is removed, or has other mounts by now.
     private List<SwarmTask> All => field ??=
     [
         .. ServicesWithVolumes(view).SelectMany(s => view.TasksByService(s.Id))
             .Concat(operation.NodeId.Length > 0 ? view.TasksByNode(operation.NodeId) : [])
             .Where(t => (t.IsWanted() || !t.HasEnded()) && LocalVolumes.MountedBy(t).Any(operation.Volumes.Contains))
+            .Concat(HeldServices.SelectMany(s => view.TasksByService(s.Id)).Where(static t => t.IsWanted() || !t.HasEnded()))
             .DistinctBy(static t => t.Id),
     ];
 
@@ -31,6 +35,22 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
     // A restore elsewhere is how a lost node is replaced.
     private bool IgnoresNode => operation.Kind == VolumeOperation.Types.Kind.Restore && operation.MakesCopy()
         && TaskFacts.IsUnreachable(view.Get<Node>(operation.NodeId));
+
+    /// <summary>The backup of a stack has volumes on several nodes. Any other operation has one part.</summary>
+    public static IEnumerable<VolumeTasks> OnEachNode(IStoreView view, VolumeOperation operation)
+    {
+        if (!operation.IsOfStack())
+        {
+            return [new(view, operation)];
+        }
+        ILookup<string, string> volumes = operation.Volumes.Skip(1).ToLookup(volume => VolumeChecks.FindNode(view, volume) ?? "");
+        ILookup<string, Service> services = StoredOperations.HeldServices(view, operation).Select(view.Get<Service>).OfType<Service>()
+            .ToLookup(static service => HostBinds.NodeOf(service.Spec) ?? "");
+        return
+            from nodeId in volumes.Select(static ofNode => ofNode.Key).Union(services.Select(static ofNode => ofNode.Key))
+            let part = new VolumeOperation { Kind = operation.Kind, NodeId = nodeId, Volumes = { volumes[nodeId] } }
+            select new VolumeTasks(view, part) { HeldServices = [.. services[nodeId]] };
+    }
 
     /// <summary>A volume, and all that must be on its node because a service mounts them together.</summary>
     public static List<string> GroupOf(IStoreView view, string volume)
@@ -167,8 +187,8 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
     private bool HasCopyElsewhere(string volume) =>
         StoredVolumes.Find(view, volume)?.CopyFor("") is { } copy && copy.NodeId != operation.TargetNodeId;
 
-    private bool IsPinned(SwarmTask task) =>
-        view.Get<Service>(task.ServiceId) is { } service && LocalVolumes.TiedTo(service, task).Any(operation.Volumes.Contains);
+    private bool IsPinned(SwarmTask task) => HeldServices.Exists(held => held.Id == task.ServiceId)
+        || (view.Get<Service>(task.ServiceId) is { } service && LocalVolumes.TiedTo(service, task).Any(operation.Volumes.Contains));
 
     private string? WhyNoSuccessor(SwarmTask task) => view.TasksBySlot(task.ServiceId, task.Slot)
         .FirstOrDefault(t => VolumeHolds.IsSuccessor(t) && (!operation.MakesCopy() || t.NodeId == operation.TargetNodeId)) switch

@@ -104,6 +104,9 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
                 case Resource resource when StoredMoves.Rebalances.Read(resource) is (string serviceId, _):
                     _dirtyServices.Add(serviceId);
                     break;
+                case Resource resource when StoredVolumes.ServiceHolds.KeyOf(resource) is { } serviceId:
+                    _dirtyServices.Add(serviceId);
+                    break;
                 case Resource resource when IsHeldOrMoved(resource) || IsHeldOrMoved(change.Old as Resource):
                     _areVolumesDirty = true;
                     break;

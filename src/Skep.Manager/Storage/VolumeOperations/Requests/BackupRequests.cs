@@ -17,6 +17,10 @@ internal static class BackupRequests
 
     public static StoredVolumeOperation Backup(IStoreView view, BackupVolumeRequest request, DateTimeOffset now)
     {
+        if (VolumeBackups.StackOf(request.Volume) is { } stack)
+        {
+            return StackRequests.Backup(view, stack, request.Stack?.Repository ?? "", now);
+        }
         if (request is { Repository: null, File: false })
         {
             // The data has changed its origin, so the backup that resumes the schedule leaves all earlier snapshots.
@@ -98,6 +102,9 @@ internal static class BackupRequests
             throw Refusal.Invalid($"cannot keep {request.Keep} snapshots: expected at most {MaxKeep}, or 0 for all");
         }
     }
+
+    public static void CheckRepository(BackupRepository? repository) =>
+        Check(repository ?? throw Refusal.Invalid("the repository has no location"), isFile: false, command: "", service: "");
 
     private static void Check(BackupRepository? repository, bool isFile, string command, string service)
     {

@@ -50,6 +50,13 @@ internal sealed class OperationAttempt(ClusterStore store, OpenVolumeSession ope
         return _sessions[^1];
     }
 
+    /// <param name="name">Identifies the session on its node.</param>
+    public async Task<IVolumeSession> OpenDirectoryAsync(string nodeId, string name, string path, CancellationToken ct)
+    {
+        _sessions.Add(await open(nodeId, new() { Volume = name, OperationId = Operation.Id, Directory = path }, ct));
+        return _sessions[^1];
+    }
+
     /// <summary>Changes the operation.</summary>
     /// <exception cref="OperationCanceledException">A later attempt has begun.</exception>
     public async Task WriteAsync(Action<WriteTransaction, StoredVolumeOperation> change, CancellationToken ct)
@@ -123,10 +130,31 @@ internal sealed class OperationAttempt(ClusterStore store, OpenVolumeSession ope
     /// <summary>Waits for the tasks.</summary>
     /// <returns>What it was waiting for at the timeout, or null.</returns>
     /// <exception cref="RpcException">Waiting cannot help.</exception>
-    public async Task<string?> WaitAsync(Func<VolumeTasks, string?> why, TimeSpan timeout, CancellationToken ct)
+    public Task<string?> WaitAsync(Func<VolumeTasks, string?> why, TimeSpan timeout, CancellationToken ct) =>
+        PollAsync(OfTasks(why), timeout, ct);
+
+    /// <summary>Waits until a function of the store returns null, and shows its result as the step meanwhile.</summary>
+    /// <exception cref="IOException">It has timed out.</exception>
+    public async Task UntilAsync(Func<IStoreView, string?> why, TimeSpan timeout, CancellationToken ct)
+    {
+        if (await PollAsync(why, timeout, ct) is { } reason)
+        {
+            throw new IOException($"timed out after {GoDuration.Format(timeout)} while {reason}");
+        }
+    }
+
+    /// <summary>Closes the sessions and the client's call. Sessions can be opened again.</summary>
+    public void Dispose()
+    {
+        _sessions.ForEach(static session => session.Dispose());
+        _sessions.Clear();
+        Client.Close();
+    }
+
+    private async Task<string?> PollAsync(Func<IStoreView, string?> why, TimeSpan timeout, CancellationToken ct)
     {
         long began = time.GetTimestamp();
-        while (store.Read(view => why(new(view, Operation))) is { } reason)
+        while (store.Read(why) is { } reason)
         {
             Step = reason;
             TimeSpan waited = time.GetElapsedTime(began);
@@ -139,19 +167,9 @@ internal sealed class OperationAttempt(ClusterStore store, OpenVolumeSession ope
         return null;
     }
 
-    /// <summary>Closes the sessions and the client's call. Sessions can be opened again.</summary>
-    public void Dispose()
-    {
-        _sessions.ForEach(static session => session.Dispose());
-        _sessions.Clear();
-        Client.Close();
-    }
+    private Task RequireAsync(Func<VolumeTasks, string?> why, TimeSpan timeout, CancellationToken ct) =>
+        UntilAsync(OfTasks(why), timeout, ct);
 
-    private async Task RequireAsync(Func<VolumeTasks, string?> why, TimeSpan timeout, CancellationToken ct)
-    {
-        if (await WaitAsync(why, timeout, ct) is { } reason)
-        {
-            throw new IOException($"timed out after {GoDuration.Format(timeout)} while {reason}");
-        }
-    }
+    private Func<IStoreView, string?> OfTasks(Func<VolumeTasks, string?> why) =>
+        view => VolumeTasks.OnEachNode(view, Operation).Select(why).OfType<string>().FirstOrDefault();
 }

@@ -12,7 +12,9 @@ namespace Skep.Manager.VolumeOperations;
 /// Takes an operation from any stored state to its end, or to its next attempt. The outcome is committed before anything is cleaned up, so
 /// a later leader never decides otherwise.
 /// </summary>
-internal sealed class OperationRunner(OperationAttempt attempt, TimeProvider time, ILogger logger) : IDisposable
+/// <param name="runForStack">Does the work of a stack's backup or restore.</param>
+internal sealed class OperationRunner(
+    OperationAttempt attempt, Func<OperationAttempt, CancellationToken, Task> runForStack, TimeProvider time, ILogger logger) : IDisposable
 {
     private const int MaxAttempts = 3, MaxErrorChars = 1_200;
 
@@ -90,13 +92,15 @@ internal sealed class OperationRunner(OperationAttempt attempt, TimeProvider tim
         {
             await (attempt.Stored switch
             {
+                { Operation: var operation } when operation.IsOfStack() => runForStack(attempt, either.Token),
                 { Move: not null } => new VolumeMove(attempt).RunAsync(either.Token),
                 { Backup: { } backup } => new VolumeBackup(attempt, backup).RunAsync(either.Token),
                 { Restore: { } restore } => new VolumeRestore(attempt, restore).RunAsync(either.Token),
                 _ => throw new IOException("the leader's version does not support it; upgrade all managers"),
             });
         }
-        catch (NodeLostException e) when (!attempt.Stored.IsCommitted && MayRepeat(attempt.Stored))
+        catch (IOException e) when (e is NodeLostException or OperationOutdatedException
+            && !attempt.Stored.IsCommitted && MayRepeat(attempt.Stored))
         {
             VolumeOperationLog.Interrupted(logger, attempt.Operation.Description, e.Message);
         }
@@ -144,6 +148,16 @@ internal sealed class OperationRunner(OperationAttempt attempt, TimeProvider tim
         if (attempt.Stored.Restore is { Command.Length: > 0 })
         {
             warnings.Add("if the command had started, it may have changed the data, or may still be running");
+        }
+        if (VolumeBackups.StackOf(attempt.Stored.Restore?.Volume ?? "") is { } stack
+            && attempt.Read(view => IncompleteRestores.Find(view, stack)) is { } incomplete)
+        {
+            warnings.Add(
+                $"a part of the data may have been restored, so the stack does not start. {IncompleteRestores.AdviceFor(incomplete)}");
+        }
+        else if (attempt.Stored.HasStoppedStack)
+        {
+            warnings.Add("the stack is stopped, and its data is unchanged: repeat the restore, or run swarmctl stack start");
         }
         if (attempt.Stored.Restore?.Volume == VolumeBackups.Streams)
         {

@@ -12,16 +12,18 @@ internal sealed class VolumeMove(OperationAttempt attempt)
     // The tasks are stopped meanwhile.
     private static readonly TimeSpan MarkTimeout = TimeSpan.FromSeconds(5);
 
-    // Passes are repeated while they carry more than this, and less than half of the one before.
     private const ulong SmallPassBytes = 64 * 1024 * 1024;
 
     private readonly List<(IVolumeSession Source, IVolumeSession Target)> _volumes = [];
+
+    /// <summary>Passes are repeated while they carry much, and less than half of the one before.</summary>
+    public static bool IsAnotherPassUseful(ulong before, ulong carried) => carried > SmallPassBytes && carried < before / 2;
 
     public async Task RunAsync(CancellationToken ct)
     {
         ulong size = await StageAsync(ct);
         ulong carried = await CopyAsync($"copying {ByteSizes.Format((long)size)}", ct);
-        for (ulong before = ulong.MaxValue; carried > SmallPassBytes && carried < before / 2;)
+        for (ulong before = ulong.MaxValue; IsAnotherPassUseful(before, carried);)
         {
             (before, carried) = (carried, await CopyAsync("copying changes", ct));
         }

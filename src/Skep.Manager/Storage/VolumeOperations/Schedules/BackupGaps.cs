@@ -14,6 +14,8 @@ internal sealed class BackupGaps(IStoreView view, List<BackupSchedule> schedules
         .SelectMany(service => VolumesOf(view, service), static (service, volume) => (Service: service, Volume: volume))
         .ToLookup(static use => use.Volume, static use => use.Service);
 
+    private ILookup<string, Service> Stacks => field ??= StackData.ServicesByStack(view);
+
     /// <summary>The kept volumes of a service's image that cover a part of a named volume.</summary>
     public static IEnumerable<KeptVolume> Inside(Service service, string volume) =>
         from kept in ImageVolumes.Of(service.Spec)
@@ -31,6 +33,11 @@ internal sealed class BackupGaps(IStoreView view, List<BackupSchedule> schedules
         {
             return null;
         }
+        if (VolumeBackups.StackOf(volume) is { } stack)
+        {
+            List<string> gaps = [.. StackData.Of(view, stack, Stacks[stack]).Gaps, .. BackupSchedules.Find(view, volume)?.Gaps ?? []];
+            return gaps.Count > 0 ? LacksInStack(gaps) : null;
+        }
         if (!_users.Contains(volume))
         {
             return "protects a volume that no service uses. If it was renamed, schedule a backup of the new one. To end this "
@@ -41,6 +48,10 @@ internal sealed class BackupGaps(IStoreView view, List<BackupSchedule> schedules
             .FirstOrDefault(kept => copiesFiles && !schedules.Exists(schedule => schedule.Volume == kept.Name));
         return missed is null ? null : Lacks(missed);
     }
+
+    public static string LacksInStack(List<string> gaps) =>
+        $"lacks {gaps[0]}{(gaps.Count > 1 ? $", and {gaps.Count - 1} more" : "")}. "
+        + "Keep such data on the disk of a service with one task, or list it under x-skep.backup.exclude";
 
     public static string Lacks(KeptVolume kept) =>
         $"lacks the files in {UserText.Short(kept.Path)}, which the image puts into another volume. Back that up too: {kept.Name}";

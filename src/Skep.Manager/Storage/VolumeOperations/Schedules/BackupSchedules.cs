@@ -53,10 +53,34 @@ internal static class BackupSchedules
         return error is null ? stored : throw Refusal.Invalid(error);
     }
 
+    /// <summary>The schedule of a stack.</summary>
+    /// <param name="error">Why it cannot be evaluated, or null.</param>
+    public static StoredBackupSchedule OfStack(string stack, StackBackupSettings settings, DateTimeOffset now, out string? error)
+    {
+        var stored = new StoredBackupSchedule
+        {
+            Backup = new() { Volume = VolumeBackups.OfStack(stack), Stack = settings },
+            Schedule = new()
+            {
+                Volume = VolumeBackups.OfStack(stack),
+                Location = settings.Repository,
+                Schedule = settings.Schedule,
+                TimeZone = settings.TimeZone,
+                Retention = settings.Keep,
+            },
+        };
+        error = Restart(stored, now);
+        return stored;
+    }
+
+    public static void RemoveOfStack(WriteTransaction tx, string stack) =>
+        Kind.Remove(tx, StoredVolumes.KeyOf(VolumeBackups.OfStack(stack)));
+
     public static BackupSchedule Set(WriteTransaction tx, StoredBackupSchedule stored)
     {
         BackupSchedule schedule = stored.Schedule;
-        BackupSchedule? old = Find(tx, schedule.Volume)?.Schedule;
+        StoredBackupSchedule? before = Find(tx, schedule.Volume);
+        BackupSchedule? old = before?.Schedule;
         if (old is null && Kind.Keys(tx).Count() >= MaxSchedules)
         {
             throw Refusal.Precondition($"the cluster has {MaxSchedules} backup schedules; remove one with --schedule off");
@@ -66,6 +90,8 @@ internal static class BackupSchedules
         if (old?.Location == schedule.Location)
         {
             (schedule.SucceededAt, schedule.Error, schedule.SuspendedBecause) = (old.SucceededAt, old.Error, old.SuspendedBecause);
+            schedule.Volumes.Add(old.Volumes);
+            stored.Gaps.Add(before!.Backup.Equals(stored.Backup) ? before.Gaps : []);
             if ((old.Schedule, old.TimeZone) == (schedule.Schedule, schedule.TimeZone))
             {
                 (schedule.NextAt, schedule.OverdueAt) = (old.NextAt, old.OverdueAt);
@@ -135,7 +161,8 @@ internal static class BackupSchedules
     public static void RecordResult(WriteTransaction tx, StoredVolumeOperation ended, DateTimeOffset now)
     {
         if (ended.Backup is not { } backup || Find(tx, backup.Volume) is not { Schedule: var schedule } stored
-            || !stored.Backup.Repository.Equals(backup.Repository) || stored.Backup.Command != backup.Command)
+            || !Equals(stored.Backup.Repository, backup.Repository) || stored.Backup.Command != backup.Command
+            || stored.Backup.Stack?.Repository != backup.Stack?.Repository)
         {
             return;
         }
@@ -149,6 +176,10 @@ internal static class BackupSchedules
         if (ended.IsCommitted)
         {
             (schedule.SucceededAt, schedule.SuspendedBecause) = (now.ToTimestamp(), "");
+            schedule.Volumes.Clear();
+            schedule.Volumes.Add(ended.Operation.Volumes.Skip(1));
+            stored.Gaps.Clear();
+            stored.Gaps.Add(ended.Gaps);
             schedule.OverdueAt = schedule.NextAt + (Grace + (2 * (now - ended.Operation.CreatedAt.ToDateTimeOffset()))).ToDuration();
         }
         Put(tx, stored);

@@ -13,6 +13,13 @@ internal static class VolumeHolds
     /// <summary>The strictest hold that keeps a task from starting, or null.</summary>
     public static VolumeHold? Of(IStoreView view, SwarmTask task)
     {
+        // The volumes of such a service have the same hold.
+        if (task.Spec?.Container?.Mounts.Count > 0
+            && StoredVolumes.ServiceHolds.Find(view, task.ServiceId) is { Stage: > VolumeHold.Types.Stage.Locked } ofDirectories)
+        {
+            return ofDirectories;
+        }
+
         // A hold without an operation concerns only tasks that have not been told to start.
         bool isWaiting = task.DesiredState == TaskState.Ready || task.Observed() == TaskState.New;
         return LocalVolumes.MountsAny(task.Spec) && (isWaiting || StoredVolumes.Operations.Keys(view).Any())

@@ -9,7 +9,7 @@ using Skep.V1;
 namespace Skep.Access.Rules;
 
 /// <summary>What a caller may put into a service because of the service's stack: its volumes, and what it was granted.</summary>
-internal sealed class StackRights
+internal sealed class StackPermissions
 {
     private const int MaxGrantsShown = 50;
 
@@ -17,7 +17,7 @@ internal sealed class StackRights
     private readonly ServiceSpec _spec;
     private readonly StackAccess? _stack;
 
-    public StackRights(Caller caller, ServiceSpec spec)
+    public StackPermissions(Caller caller, ServiceSpec spec)
     {
         (_caller, _spec) = (caller, spec);
         if (StackLabels.StackOf(spec.Annotations) is { } name)
@@ -55,7 +55,7 @@ internal sealed class StackRights
         StackAccess stored = SharedKinds.AccessOf(_caller.View, _stack!.Name);
         IEnumerable<string> others =
             (_caller.Deployment?.Services ?? []).SelectMany(spec => ServiceChecks.FindMissingGrants(_caller, spec));
-        List<string> grants = [.. others.Prepend(grant).Distinct().Take(MaxGrantsShown)];
+        List<string> grants = [.. others.Prepend(grant).Concat(_caller.Deployment?.TopicGrants ?? []).Distinct().Take(MaxGrantsShown)];
         if (_caller.Operates(stored))
         {
             return $"An administrator can allow it with: {StackGrants.CommandFor(stored.Name, owner: null, grants)}";
@@ -72,4 +72,5 @@ internal sealed class StackRights
 /// <summary>The deployment that a call would make.</summary>
 /// <param name="Access">The stack's record after it.</param>
 /// <param name="Services">The specs that it creates or changes.</param>
-internal sealed record CheckedDeployment(StackAccess Access, IReadOnlyList<ServiceSpec> Services);
+/// <param name="TopicGrants">The grants that its topics need, and the stack lacks.</param>
+internal sealed record CheckedDeployment(StackAccess Access, IReadOnlyList<ServiceSpec> Services, IReadOnlyList<string> TopicGrants);

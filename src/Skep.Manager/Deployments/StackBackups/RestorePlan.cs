@@ -1,0 +1,226 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Manager.Orchestration;
+using Skep.Manager.Stacks;
+using Skep.Manager.VolumeOperations;
+using Skep.Scheduling;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.Specs.Stacks;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.StackBackups;
+
+/// <summary>
+/// Checks a restore against the cluster, and chooses the nodes of its volumes. The request's deployment is the client's, and authorization
+/// has checked it. So data goes only to the topics that it lists, and to the volumes that its caller may write.
+/// </summary>
+internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest request)
+{
+    private readonly Dictionary<string, string> _nodes = new(StringComparer.Ordinal);
+
+    public RestoredStack Stack => stack;
+
+    public RestoreStackRequest Request => request;
+
+    public RestoredData Data => new(stack.ImageVolumes);
+
+    /// <summary>As the backup names them.</summary>
+    public List<string> Topics =>
+        [.. stack.Manifest.Stack.Topics.Where(topic => request.Deploy.Stack.Topics.Contains(stack.TopicPrefix + topic))];
+
+    /// <summary>In the order of the manifest's volumes.</summary>
+    public List<RestoredVolume> Volumes { get; } = [];
+
+    /// <summary>The deployment as it can be planned before the volumes are there.</summary>
+    /// <param name="hasImages">If not, they are planned as those of a registry.</param>
+    public DeployStackRequest DeploymentToCheck(bool hasImages)
+    {
+        DeployStackRequest deploy = request.Deploy.Clone();
+        HashSet<string> volumes = [.. stack.Manifest.Volumes.Where(volume => !stack.IsDirectory(volume)).Select(stack.NameOf)];
+        foreach (ContainerSpec container in deploy.Stack.Services.Select(static s => s.Spec?.Task?.Container).OfType<ContainerSpec>())
+        {
+            if (!hasImages && ClusterImage.Of(container.Image) is { } image
+                && stack.Images.Any(backedUp => backedUp.Image.Digest == image.Digest))
+            {
+                container.Image = $"{image.Name}:{image.Tag}";
+            }
+
+            // An external volume must exist.
+            foreach (Mount mount in container.Mounts.Where(mount => volumes.Contains(mount.Source)))
+            {
+                (mount.VolumeOptions ??= new()).Labels.TryAdd(StackLabels.Namespace, stack.Name);
+            }
+        }
+        return deploy;
+    }
+
+    /// <param name="planned">The plan for <see cref="DeploymentToCheck"/>. It gets further warnings.</param>
+    /// <exception cref="Grpc.Core.RpcException">The restore is not possible.</exception>
+    public void Check(ClusterStore store, PlannedDeployment planned)
+    {
+        if (!planned.Access.After.Covers(request.Deploy.AnyLabel))
+        {
+            throw Refusal.Denied($"a restore needs a role for the whole stack {stack.Name}");
+        }
+        if (!request.Replace && StackData.ServicesByStack(store.CaptureLists()).Contains(stack.Name))
+        {
+            throw Refusal.Precondition(
+                $"stack {stack.Name} exists: try the backup beside it with --as NAME, or add --replace, which keeps its data under "
+                + "other names");
+        }
+
+        // Volumes that were on one node belong together, and one that stays decides for the others.
+        List<(BackedUpVolume From, string Name, string? NodeId)> volumes =
+            [.. stack.Manifest.Volumes.Select(from => (from, stack.NameOf(from), store.Read(view => LiveNodeOf(view, from))))];
+        foreach ((BackedUpVolume from, _, string? nodeId) in volumes.Where(static volume => volume.NodeId is not null))
+        {
+            _nodes.TryAdd(from.NodeName, nodeId!);
+        }
+        foreach ((BackedUpVolume from, string name, string? present) in volumes)
+        {
+            bool isDirectory = stack.IsDirectory(from);
+
+            // Only its node knows whether a directory has files.
+            bool exists = isDirectory ? request.Replace : Exists(name);
+            if (isDirectory)
+            {
+                CheckGrantOfPath(planned.Access, name);
+            }
+            else
+            {
+                CheckPermission(store, planned.Access.After, name, exists);
+            }
+            if (exists && !request.Replace)
+            {
+                throw Refusal.Precondition($"volume {name} exists: add --replace, which keeps its data under another name");
+            }
+            string nodeId = present ?? NodeFor(from.NodeName, store, planned);
+            string nodeName = request.Deploy.AnyLabel.Count > 0 ? "" : store.Read(view => VolumeChecks.NameOf(view, nodeId));
+            Volumes.Add(new()
+            {
+                Name = name,
+                NodeId = nodeId,
+                NodeName = nodeName,
+                SizeBytes = from.SizeBytes,
+                Replaces = exists,
+                IsDirectory = isDirectory,
+            });
+        }
+        planned.Plan.Warnings.Add(FindMismatches(store).Select(static text => new SpecProblem { Message = text }));
+
+        bool Exists(string volume) => store.Read(view => VolumeChecks.FindNode(view, volume)) is not null
+            || planned.Plan.Volumes.Any(found => found.Name == volume && found.Adopted);
+    }
+
+    /// <summary>The deployment that follows the data. It pins services to the nodes that have got their directories.</summary>
+    public DeployStackRequest FinalDeployment()
+    {
+        DeployStackRequest deploy = request.Deploy.Clone();
+        foreach ((BackedUpVolume from, RestoredVolume to) in stack.Manifest.Volumes.Zip(Volumes).Where(
+            static pair => pair.Second.IsDirectory))
+        {
+            foreach (ServiceSpec writer in WritersOf(from, deploy))
+            {
+                writer.Annotations.Labels[SkepLabels.BindNode.Name] = to.NodeId;
+            }
+            deploy.Stack.Directories.Add(
+                from.Projects.Select(project => new ProjectDirectory(project) { NodeId = to.NodeId, IsChosen = true }));
+
+            // As the compose file would: services that only read a project's directory must be on its node too.
+            foreach (ServiceSpec spec in deploy.Stack.Services.Select(static service => service.Spec)
+                .Where(spec =>
+                    spec.Task?.Container?.Mounts.Any(mount => from.Projects.Any(project => project.Path == mount.Source)) == true))
+            {
+                StackNodes.Constrain(spec, to.NodeId);
+            }
+        }
+        return deploy;
+    }
+
+    /// <summary>The node with a host name that can take new volumes, or null.</summary>
+    public static Node? NodeNamed(IStoreView view, string name) =>
+        view.List<Node>().FirstOrDefault(node => NodeNames.Of(node) == name && VolumeChecks.WhyNotTarget(view, node, []) is null);
+
+    private static IEnumerable<ServiceSpec> WritersOf(BackedUpVolume directory, DeployStackRequest deploy) =>
+        deploy.Stack.Services.Select(static service => service.Spec).Where(spec => directory.Services.Contains(spec.Annotations.Name));
+
+    private static IEnumerable<string> VolumesOf(ServiceSpec spec) => NamedVolumes.SlotsWithOwnVolumes(spec)
+        .SelectMany(slot => LocalVolumes.MountedBy(LocalVolumes.NextTask(new() { Spec = spec }, slot)));
+
+    private string? LiveNodeOf(IStoreView view, BackedUpVolume volume)
+    {
+        string? nodeId = stack.IsDirectory(volume)
+            ? StackData.ServicesByStack(view)[stack.Name].Where(service => volume.Services.Contains(service.Spec.Annotations.Name))
+                .Select(static service => HostBinds.NodeOf(service.Spec)).OfType<string>().FirstOrDefault()
+            : VolumeChecks.FindNode(view, stack.NameOf(volume));
+        return nodeId is not null && !TaskFacts.IsLost(view.Get<Node>(nodeId)) ? nodeId : null;
+    }
+
+    private IEnumerable<string> FindMismatches(ClusterStore store)
+    {
+        List<string> restored = [.. Volumes.Where(static volume => !volume.IsDirectory).Select(static volume => volume.Name)];
+        List<string> mounted = [.. request.Deploy.Stack.Services.SelectMany(static service => VolumesOf(service.Spec)).Distinct()];
+        IEnumerable<string> ofJobs =
+            stack.Manifest.Stack.Services.Where(static s => s.Spec.IsJob()).SelectMany(static s => VolumesOf(s.Spec));
+        IEnumerable<string> unused = restored.Except(mounted).Except(ofJobs).Where(static name => !NamedVolumes.IsAnonymous(name));
+        IEnumerable<string> newer = mounted.Except(restored).Where(name => store.Read(view => StoredVolumes.Find(view, name)) is not null);
+        return unused.Select(static name => $"no restored service mounts volume {name}")
+            .Concat(newer.Select(static name => $"volume {name} is not in the backup, and keeps its present data"));
+    }
+
+    private void CheckGrantOfPath(AccessPlan access, string path)
+    {
+        string grant = $"{StackGrants.Bind}={path}";
+        if (request.NeedsGrants && !access.After.Grants.Contains(grant))
+        {
+            string? newOwner = access.Before.Owner == access.After.Owner ? null : access.After.Owner;
+            throw Refusal.Denied(
+                $"restoring the directory {UserText.Short(path)} needs the administrator role, or a grant: "
+                + StackGrants.CommandFor(stack.Name, newOwner, [grant]));
+        }
+    }
+
+    private void CheckPermission(ClusterStore store, StackAccess access, string volume, bool exists)
+    {
+        if (request.Deploy.AnyLabel.Count == 0 || access.Owns(volume) || access.Grants.Contains(StackGrants.OfVolume(volume)))
+        {
+            return;
+        }
+        var scope = new LabelScope(request.Deploy.AnyLabel);
+        bool isOfImage = NamedVolumes.IsAnonymous(volume) && (!exists || StackData.ServicesByStack(store.CaptureLists())[stack.Name]
+            .Any(service => scope.Allows(service.Spec.Annotations) && ImageVolumes.Of(service.Spec).Any(kept => kept.Name == volume)));
+        if (!isOfImage)
+        {
+            throw Refusal.Denied(OwnedVolumes.ExistsAlready(stack.Name, newOwner: null, volume));
+        }
+    }
+
+    private string NodeFor(string formerNode, ClusterStore store, PlannedDeployment planned)
+    {
+        string? given = new[] { planned.Plan.NodeId, request.NodeId }.FirstOrDefault(static id => id.Length > 0);
+        if ((given ?? _nodes.GetValueOrDefault(formerNode)) is { } known)
+        {
+            return known;
+        }
+        HashSet<string> together = [.. stack.Manifest.Volumes.Where(volume => volume.NodeName == formerNode).Select(stack.NameOf)];
+        List<ServiceSpec> users = [.. request.Deploy.Stack.Services.Select(static s => s.Spec).Where(
+            spec => VolumesOf(spec).Concat(HostBinds.PathsOf(spec.Task)).Any(together.Contains))];
+
+        // Data that was on several nodes stays apart if it can: it may be the replicas of a database.
+        string? named = store.Read(view => NodeNamed(view, formerNode))?.Id;
+        string? nodeId =
+            (named is null ? null : Choose([$"node.id=={named}"])) ?? Choose(_nodes.Values.Select(static id => $"node.id!={id}"))
+            ?? Choose([]);
+        return _nodes[formerNode] = nodeId ?? throw Refusal.Precondition(
+            $"no node can run the services of {UserText.List(together)}: check their constraints and host options, or choose "
+            + "one with --node");
+
+        string? Choose(IEnumerable<string> constraints)
+        {
+            var constrained = new TaskSpec { Container = new(), Placement = new() { Constraints = { constraints } } };
+            return planned.ChooseNode([.. users, new() { Annotations = new(), Task = constrained }]);
+        }
+    }
+}

@@ -1,0 +1,247 @@
+using Skep.Api;
+using Skep.Manager.Orchestration;
+using Skep.Manager.VolumeOperations;
+using Skep.Specs;
+using Skep.Specs.Stacks;
+using Skep.Store;
+using Skep.V1;
+using StepAction = Skep.V1.VolumeStep.Types.Action;
+
+namespace Skep.Manager.StackBackups;
+
+/// <summary>
+/// Restores a stack: its images, then its topics and volumes, each by an operation of its own, and last its deployment. So no task starts
+/// before all its data is there. It is not repeated after a change of the leader.
+/// </summary>
+internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRepository location, string author)
+{
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan BusyTimeout = TimeSpan.FromHours(6);
+
+    private readonly StackBackupManifest _manifest = plan.Stack.Manifest;
+    private OperationAttempt _attempt = null!;
+    private StackRepository _repository = null!;
+
+    // For the present files of a directory; empty if there must be none.
+    private string ReplacedSuffix => plan.Request.Replace ? $"-replaced-{_attempt.Operation.Id[^8..]}" : "";
+
+    public async Task RunAsync(OperationAttempt attempt, CancellationToken ct)
+    {
+        _attempt = attempt;
+        _repository = new(location, _manifest.Stack.Name, host: "", await attempt.OpenAsync(nodeId: "", attempt.Operation.Volumes[0], ct));
+        bool isDeployed = attempt.Read(view => StackData.ServicesByStack(view).Contains(plan.Stack.Name));
+        await CheckPartsAsync(readsAll: isDeployed, ct);
+        await RestoreImagesAsync(ct);
+        RequireValid(
+            (await parts.Stacks.PlanAsync(plan.DeploymentToCheck(hasImages: true), plan.Data, ct)).Plan, "the stack cannot be deployed");
+        foreach ((BackedUpVolume from, RestoredVolume to) in _manifest.Volumes.Zip(plan.Volumes).Where(
+            static pair => pair.Second.IsDirectory))
+        {
+            await ClaimDirectoryAsync(from, to, ct);
+        }
+        if (isDeployed)
+        {
+            await StopAsync(ct);
+        }
+        if (plan.Topics.Count > 0)
+        {
+            var topics = new StreamsSelection { Topics = { plan.Topics }, Prefix = plan.Stack.TopicPrefix, Replace = plan.Request.Replace };
+            var request =
+                new RestoreVolumeRequest { Volume = VolumeBackups.Streams, Snapshot = _manifest.TopicsSnapshot, Streams = topics };
+            await RestoreAsync(StackRepository.Topics, request, ct);
+        }
+        foreach ((BackedUpVolume from, RestoredVolume to) in _manifest.Volumes.Zip(plan.Volumes))
+        {
+            await (to.IsDirectory
+                ? RestoreDirectoryAsync(from, to, ct)
+                : RestoreAsync(
+                    from.Name, new() { Volume = to.Name, Snapshot = from.Snapshot, NodeId = to.NodeId, Replace = to.Replaces }, ct));
+        }
+
+        // An image without a tag may have been collected meanwhile.
+        await RestoreImagesAsync(ct);
+        await DeployAsync(ct);
+        await attempt.CommitAsync(plan.Request.Snapshot, ct);
+    }
+
+    // A stack that runs is stopped only for a backup that can be read to its end.
+    private async Task CheckPartsAsync(bool readsAll, CancellationToken ct)
+    {
+        foreach ((string part, string snapshot) in StackRepository.PartsOf(_manifest).Where(
+            p => p.Part != StackRepository.Topics || plan.Topics.Count > 0))
+        {
+            _attempt.Step = $"checking the backup of {StackRepository.Describe(part, _manifest)}";
+            try
+            {
+                if (!(await _repository.ListAsync(part, ct)).Exists(listed => listed.Id == snapshot))
+                {
+                    throw new IOException($"snapshot {snapshot[..8]} is not in {_repository.NameOf(part)}");
+                }
+                await (readsAll ? _repository.CheckAsync(part, snapshot, ct) : Task.CompletedTask);
+            }
+            catch (IOException e)
+            {
+                throw new IOException(
+                    $"the backup of {StackRepository.Describe(part, _manifest)} is missing or corrupt, and nothing was changed; "
+                    + $"try an earlier backup with --snapshot: {e.Message}",
+                    e);
+            }
+        }
+    }
+
+    private async Task RestoreImagesAsync(CancellationToken ct)
+    {
+        if (await parts.Images.IsNeededAsync(plan.Stack.Images))
+        {
+            _attempt.Step = "restoring the images";
+            await _repository.ReadAsync(
+                StackRepository.Images,
+                _manifest.ImagesSnapshot,
+                (input, token) => parts.Images.RestoreAsync(plan.Stack.Images, plan.Request.Deploy.AnyLabel, input, token),
+                ct);
+        }
+    }
+
+    private async Task StopAsync(CancellationToken ct)
+    {
+        StopStackResponse stopped =
+            await parts.Stacks.StopAsync(new() { Name = plan.Stack.Name, AnyLabel = { plan.Request.Deploy.AnyLabel } }, ct);
+        await _attempt.WriteAsync(static (_, stored) => stored.HasStoppedStack = true, ct);
+        await _attempt.WarnAsync(stopped.Warnings, ct);
+        await _attempt.UntilAsync(WhyNotStopped, StopTimeout, ct);
+
+        // A restore on another node is how a lost one is replaced.
+        string? WhyNotStopped(IStoreView view) => StackData.ServicesByStack(view)[plan.Stack.Name]
+            .Where(service => (service.Spec.StopPhase() is StoppedServices.Stopping) || view.TasksByService(service.Id)
+                .Any(task => !task.HasEnded() && task.NodeId.Length > 0
+                    && !TaskFacts.IsUnreachable(view.Get<Docker.Swarmkit.V1.Node>(task.NodeId))))
+            .Select(static service => $"waiting for {service.Spec.Annotations.Name} to stop").FirstOrDefault();
+    }
+
+    private void MarkIncomplete(WriteTransaction tx) =>
+        IncompleteRestores.Put(tx, new() { Stack = plan.Stack.Name, Source = _manifest.Stack.Name, Snapshot = plan.Request.Snapshot });
+
+    private async Task<IVolumeSession> ClaimDirectoryAsync(BackedUpVolume from, RestoredVolume to, CancellationToken ct)
+    {
+        // An earlier release would ignore the path, and create a volume.
+        if (_attempt.Read(view => VolumeChecks.Usable(view, to.NodeId)) is var node && !node.Supports(Feature.StackBackups))
+        {
+            throw new IOException($"node {NodeNames.Of(node)} runs an earlier release, and cannot restore a directory; upgrade it");
+        }
+        IVolumeSession session = await _attempt.OpenDirectoryAsync(to.NodeId, from.Name, from.Path, ct);
+        await session.RunAsync(new VolumeStep { Action = StepAction.Claim, ReplacedVolume = ReplacedSuffix }, ct);
+        return session;
+    }
+
+    private async Task RestoreDirectoryAsync(BackedUpVolume from, RestoredVolume to, CancellationToken ct)
+    {
+        _attempt.Step = $"restoring {StackRepository.Describe(from)}";
+        IVolumeSession session = await ClaimDirectoryAsync(from, to, ct);
+
+        // Staging creates the directory, empty.
+        await _attempt.AdvanceAsync((tx, _) => MarkIncomplete(tx), ct);
+        await session.RunAsync(new VolumeStep { Action = StepAction.Stage, SizeBytes = from.SizeBytes }, ct);
+        await session.RunAsync(new VolumeStep(await _repository.StepAsync(from.Name, StepAction.Fetch)) { Snapshot = from.Snapshot }, ct);
+        VolumeStepResult activated =
+            await session.RunAsync(new VolumeStep { Action = StepAction.Activate, ReplacedVolume = ReplacedSuffix }, ct);
+        await _attempt.WarnAsync(activated.Warnings, ct);
+    }
+
+    private async Task RestoreAsync(string part, RestoreVolumeRequest request, CancellationToken ct)
+    {
+        request.Repository = await _repository.AccessToAsync(part);
+        await _attempt.UntilAsync(
+            view => StoredOperations.ActiveOn(view, request.Volume) is { } other
+                ? $"waiting for the {other.Operation.Description}"
+                : null, BusyTimeout, ct);
+        string id = "";
+        bool isFirstChange = false;
+        await _attempt.AdvanceAsync(
+            (tx, _) =>
+            {
+                StoredVolumeOperation own = BackupRequests.Restore(tx, request, parts.Time.GetUtcNow());
+                own.Restore.Source = _repository.NameOf(part);
+                id = StoredOperations.Add(tx, own).Id;
+                isFirstChange = IncompleteRestores.Find(tx, plan.Stack.Name) is null;
+                MarkIncomplete(tx);
+            },
+            ct);
+        parts.Operator.Wake();
+        VolumeOperation ended = await FollowAsync(id, request.Volume, ct);
+        if (ended.State != VolumeOperation.Types.State.Succeeded)
+        {
+            // An operation warns if it may have taken effect.
+            if (isFirstChange && ended.Warnings.Count == 0)
+            {
+                await _attempt.WriteAsync((tx, _) => IncompleteRestores.Remove(tx, plan.Stack.Name), ct);
+            }
+            throw new IOException($"the {ended.Description} failed: {string.Join("; ", ended.Warnings.Prepend(ended.Error))}");
+        }
+        await _attempt.WarnAsync(ended.Warnings, ct);
+        if (ended.ReplacedVolume.Length > 0)
+        {
+            await _attempt.WriteAsync((tx, stored) => KeepReplaced(tx, stored.Operation, request.Volume, ended.ReplacedVolume), ct);
+        }
+    }
+
+    // Whoever may delete a volume may delete its earlier data.
+    private void KeepReplaced(WriteTransaction tx, VolumeOperation operation, string volume, string replaced)
+    {
+        operation.Warnings.Add($"the earlier data of {volume} is kept; to delete it: swarmctl volume rm {replaced}");
+        StackAccess access = SharedKinds.AccessOf(tx, plan.Stack.Name);
+        if (access.Owns(volume) && access.CheckedVolumes.Count + access.TrustedVolumes.Count < OwnedVolumes.MaxPerStack)
+        {
+            (access.CheckedVolumes.Contains(volume) ? access.CheckedVolumes : access.TrustedVolumes).Add(replaced);
+            SharedKinds.StackAccess.Put(tx, SharedKinds.KeyOfStack(access.Name), access);
+        }
+    }
+
+    private async Task<VolumeOperation> FollowAsync(string id, string volume, CancellationToken ct)
+    {
+        VolumeOperation? ended = null;
+        try
+        {
+            // That operation has timeouts of its own.
+            await _attempt.UntilAsync(WhyNotEnded, TimeSpan.MaxValue, ct);
+            return ended ?? throw new IOException($"the outcome for {VolumeBackups.Subject(volume)} is unknown");
+        }
+        catch (OperationCanceledException)
+            when (_attempt.Read(view => StoredVolumes.Operations.Find(view, _attempt.Operation.Id))?.IsCanceled == true)
+        {
+            await _attempt.WriteAsync(CancelPart, CancellationToken.None);
+            throw;
+        }
+
+        string? WhyNotEnded(IStoreView view)
+        {
+            ended = StoredOperations.Ended.Find(view, id);
+            return StoredVolumes.Operations.Find(view, id) is null ? null : $"restoring {VolumeBackups.Subject(volume)}";
+        }
+
+        void CancelPart(WriteTransaction tx, StoredVolumeOperation _)
+        {
+            if (StoredVolumes.Operations.Find(tx, id) is { } running && StoredOperations.CanCancel(running))
+            {
+                StoredOperations.Cancel(tx, volume);
+            }
+        }
+    }
+
+    private async Task DeployAsync(CancellationToken ct)
+    {
+        _attempt.Step = "starting the deployment";
+        await _attempt.AdvanceAsync(static (_, stored) => stored.IsActivating = true, ct);
+        DeployStackResponse response = await parts.Stacks.DeployAsync(plan.FinalDeployment(), plan.Data, author, ct);
+        RequireValid(response.Plan, "the data is restored, but the stack cannot be deployed");
+    }
+
+    private static void RequireValid(StackPlan planned, string consequence)
+    {
+        IEnumerable<string> errors = planned.Errors.Select(static error => error.Message)
+            .Concat(planned.Objects.SelectMany(static o => o.Plan.Errors, static (o, error) => $"{o.Kind} {o.Plan.Name}: {error.Message}"));
+        if (errors.FirstOrDefault() is { } first)
+        {
+            throw new IOException($"{consequence}: {first}");
+        }
+    }
+}

@@ -1,0 +1,37 @@
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.VolumeOperations;
+
+/// <summary>The stacks whose data a restore has begun to replace. Some of it may be from the backup, and some newer or missing.</summary>
+internal static class IncompleteRestores
+{
+    private static readonly StoredKind<IncompleteRestore> Kind = new("skep.incomplete-restore.v1", IncompleteRestore.Parser);
+
+    public static IncompleteRestore? Find(IStoreView view, string stack) => Kind.Find(view, SharedKinds.KeyOfStack(stack));
+
+    /// <summary>Those whose operation has ended.</summary>
+    public static IEnumerable<IncompleteRestore> Failed(IStoreView view) =>
+        Kind.All(view).Select(static stored => stored.Value).Where(restore => StoredOperations.RestoreOf(view, restore.Stack) is null);
+
+    public static void Put(WriteTransaction tx, IncompleteRestore restore) => Kind.Put(tx, SharedKinds.KeyOfStack(restore.Stack), restore);
+
+    public static void Remove(WriteTransaction tx, string stack) => Kind.Remove(tx, SharedKinds.KeyOfStack(stack));
+
+    /// <summary>Why a stack may not be started, deployed or backed up; null if it may.</summary>
+    public static string? WhyBlocked(IStoreView view, string stack)
+    {
+        if (StoredOperations.RestoreOf(view, stack) is not null)
+        {
+            return $"stack {stack} is being restored: wait for that, or end it with swarmctl stack backups --cancel {stack}";
+        }
+        return Find(view, stack) is { } restore ? $"stack {stack} was restored only in part. {AdviceFor(restore)}" : null;
+    }
+
+    public static string AdviceFor(IncompleteRestore restore)
+    {
+        string name = restore.Stack == restore.Source ? "" : $" --as {restore.Stack}";
+        return $"Repeat it from the same repository with swarmctl stack restore {restore.Source}{name} --snapshot {restore.Snapshot[..8]} "
+            + $"--replace, or accept the data as it is with swarmctl stack restore --abandon {restore.Stack}";
+    }
+}

@@ -45,6 +45,10 @@ public static class VolumeBackups
         _ => $"swarmctl volume backup {volume}",
     };
 
+    /// <summary>The command that cancels an operation.</summary>
+    public static string CancelCommandFor(string volume) =>
+        StackOf(volume) is { } stack ? $"swarmctl stack backups --cancel {stack}" : $"swarmctl volume cancel {volume}";
+
     /// <summary>Completes the error for a backup of the other kind.</summary>
     public static string HowToRestore(bool isDump) => isDump
         ? "is the output of a command; restore it with --command, such as --command psql"

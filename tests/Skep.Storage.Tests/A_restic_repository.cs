@@ -53,6 +53,19 @@ public sealed class A_restic_repository : Scratch
     }
 
     [Fact]
+    public async Task Does_not_verify_a_snapshot_with_a_corrupt_directory()
+    {
+        Shell(Source.Data, "echo text > file");
+        await Repository().OpenAsync(default);
+        string id = (await Repository().BackUpAsync(Source, default)).Snapshots[0].Id;
+
+        // The larger pack has the directories, the innermost first.
+        Shell(Root, "echo corrupt | dd of=$(ls -S repository/data/*/* | head -n 1) bs=1 seek=40 conv=notrunc");
+
+        await FailsAsync("verification failed", Repository().VerifyAsync(id, default));
+    }
+
+    [Fact]
     public async Task Counts_only_verified_snapshots_and_prunes_only_those_of_its_own_cluster()
     {
         await Repository().OpenAsync(default);

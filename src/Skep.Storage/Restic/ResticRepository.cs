@@ -82,6 +82,8 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
     /// <summary>Reads a whole snapshot from the storage.</summary>
     public async Task CheckAsync(string id, CancellationToken ct)
     {
+        // In restic 0.14, dump leaves out a directory that it cannot read, and succeeds.
+        await Command(LongTimeout, "ls", "--no-lock", "--no-cache", id).RunAsync(ct);
         try
         {
             await DumpAsync(id, "/", Stream.Null, ct);

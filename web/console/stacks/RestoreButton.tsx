@@ -46,7 +46,7 @@ async function askToRestore(asked: RestoreStackRequest) {
             ? "The copy has its own volumes, and gets no routes, ports, schedules or access to the outside."
             : "The stack stops, and starts with the backup's data. Its present data is kept under other names."}
         </p>
-        <ProblemList problems={sorted(problems)} />
+        {problems.length > 0 && <ProblemList problems={sorted(problems)} />}
         {data.length > 0 && <Chips of={data} />}
         <PlanView name={name} plan={{ objects }} />
       </>

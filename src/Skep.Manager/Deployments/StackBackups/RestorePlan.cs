@@ -220,7 +220,16 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
         string? Choose(IEnumerable<string> constraints)
         {
             var constrained = new TaskSpec { Container = new(), Placement = new() { Constraints = { constraints } } };
-            return planned.ChooseNode([.. users, new() { Annotations = new(), Task = constrained }]);
+            return planned.ChooseNode([.. users.Select(WithoutData), new() { Annotations = new(), Task = constrained }]);
+        }
+
+        // Its present data may be on a node that is lost.
+        static ServiceSpec WithoutData(ServiceSpec spec)
+        {
+            ServiceSpec free = spec.Clone();
+            free.Annotations.Name = "";
+            free.Task.Container.Mounts.Clear();
+            return free;
         }
     }
 }

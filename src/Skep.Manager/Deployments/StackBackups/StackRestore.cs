@@ -31,6 +31,7 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
         _repository = new(location, _manifest.Stack.Name, host: "", await attempt.OpenAsync(nodeId: "", attempt.Operation.Volumes[0], ct));
         bool isDeployed = attempt.Read(view => StackData.ServicesByStack(view).Contains(plan.Stack.Name));
         await CheckPartsAsync(readsAll: isDeployed, ct);
+        await CheckNodesAsync(ct);
         await RestoreImagesAsync(ct);
         RequireValid(
             (await parts.Stacks.PlanAsync(plan.DeploymentToCheck(hasImages: true), plan.Data, ct)).Plan, "the stack cannot be deployed");
@@ -86,6 +87,19 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
                     + $"try an earlier backup with --snapshot: {e.Message}",
                     e);
             }
+        }
+    }
+
+    // A node may be down without anyone knowing yet, or lack restic or the repository.
+    private async Task CheckNodesAsync(CancellationToken ct)
+    {
+        _attempt.Step = "checking the nodes";
+        foreach ((BackedUpVolume from, RestoredVolume to) in _manifest.Volumes.Zip(plan.Volumes).DistinctBy(
+            static pair => pair.Second.NodeId))
+        {
+            // Without an operation, it ends no other session.
+            using IVolumeSession node = await parts.Open(to.NodeId, new() { Volume = from.Name }, ct);
+            await node.RunAsync(await _repository.StepAsync(from.Name, StepAction.List), ct);
         }
     }
 

@@ -50,7 +50,7 @@ internal static class VolumeChecks
         if (active.Find(s => s.Operation.Volumes.Any(volumes.Contains))?.Operation is { } other)
         {
             throw Refusal.Precondition(
-                $"the {other.Description} is in progress; wait for it, or cancel it: swarmctl volume cancel {other.Volumes[0]}");
+                $"the {other.Description} is in progress; wait for it, or cancel it: {VolumeBackups.CancelCommandFor(other.Volumes[0])}");
         }
         if (!replacesData && volumes.Select(name => StoredVolumes.Find(view, name))
             .FirstOrDefault(v => v?.Hold is not null && FindNode(view, v.Name) is not null) is { } unsure)

@@ -55,6 +55,7 @@ internal static class HelpExamples
         ["pipeline"] =
             ["swarmctl pipeline try visitors.pipeline", "swarmctl pipeline create visitors.pipeline", "swarmctl pipeline inspect visitors"],
         ["registry"] = ["swarmctl registry login registry.example --username ci --password-stdin < token.txt"],
+        ["repository"] = ["swarmctl repository add offsite s3:https://s3.example.com/backups", "swarmctl repository ls"],
         ["port-forward"] = ["swarmctl port-forward web.1 8080:80"],
         ["route"] = ["swarmctl route ls", "swarmctl route renew shop.example.com", "swarmctl route ca > skep-ca.crt"],
         ["route middleware"] = ["swarmctl route middleware set office ipallowlist.sourcerange=192.0.2.0/24"],
@@ -93,6 +94,12 @@ internal static class HelpExamples
             "swarmctl sketch bloom --against seen.bloom --invert new-ids.txt",
         ],
         ["stack"] = ["swarmctl stack deploy", "swarmctl stack services shop", "swarmctl stack why shop"],
+        ["stack restore"] =
+        [
+            "swarmctl stack restore shop --repository s3:https://s3.example.com/backups",
+            "swarmctl stack restore shop --as drill",
+            "swarmctl stack restore shop --snapshot 1a2b3c4d --replace",
+        ],
         ["stack config"] = ["swarmctl stack config -c compose.yaml -c production.yaml --format json"],
         ["stack deploy"] =
         [

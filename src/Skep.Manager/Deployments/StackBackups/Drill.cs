@@ -200,6 +200,11 @@ internal sealed class Drill
             {
                 spec.Task.Container.Mounts.Add(VolumeFor(directory, mount, spec));
             }
+            else if (HostBinds.MayHaveData(mount) && _manifest.OtherPaths.Contains(mount.Source))
+            {
+                // A volume cannot stand for a file.
+                Warnings.Add($"{spec.Annotations.Name} does not get {UserText.Short(mount.Source)}, which is not in the backup");
+            }
             else if (HostBinds.MayHaveData(mount) || mount is { Type: Mount.Types.Type.Volume, Source.Length: > 0 })
             {
                 spec.Task.Container.Mounts.Add(NewVolumeFor(mount, spec));

@@ -234,7 +234,7 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         }
     }
 
-    // A volume may have left the stack since. A backup that is damaged must not fail all further ones.
+    // A volume may have left the stack since. A backup that is corrupt must not fail all further ones.
     private async Task ListFormerPartsAsync(BackupSnapshot backup, CancellationToken ct)
     {
         try

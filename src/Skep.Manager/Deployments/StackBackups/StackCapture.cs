@@ -13,7 +13,7 @@ using Skep.V1;
 namespace Skep.Manager.StackBackups;
 
 /// <summary>
-/// Describes a stack as it is now, which its files may not: a deployment can fail halfway, and people change services by hand. Pure.
+/// Describes a stack as it is now, which its files may not: a deployment can fail halfway, and users change services by hand. Pure.
 /// </summary>
 internal sealed class StackCapture
 {

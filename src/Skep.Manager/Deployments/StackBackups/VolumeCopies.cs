@@ -65,6 +65,7 @@ internal sealed class VolumeCopies(OperationAttempt attempt, StackRepository rep
             string gap = $"the path {UserText.Short(volume.Path)} of {volume.Services[0]}, which is no directory on its node's disk";
             manifest.Volumes.Remove(volume);
             manifest.Gaps.Add(gap);
+            manifest.OtherPaths.Add(volume.Path);
             await attempt.WriteAsync((_, stored) => stored.Gaps.Add(gap), ct);
             return;
         }

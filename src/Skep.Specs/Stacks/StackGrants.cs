@@ -33,6 +33,9 @@ public static class StackGrants
 
     public static string OfVolume(string name) => $"{Volume}={name}";
 
+    /// <summary>The grant of a writable bind.</summary>
+    public static string OfPath(string path) => $"{Bind}={path}";
+
     public static string OfTopic(string name) => $"{Topic}={name}";
 
     /// <summary>The error for a text that is no grant; null if it is one.</summary>

@@ -1,5 +1,7 @@
 using Docker.Swarmkit.V1;
+using Grpc.Core;
 using Skep.Manager.StackBackups;
+using Skep.Manager.Stacks;
 using Skep.Manager.Tests.Stacks;
 using Skep.Specs;
 using Skep.Store;
@@ -69,6 +71,40 @@ public sealed class A_restored_stack
         Assert.All(drill.Services, static service => Assert.StartsWith("drill_", Assert.Single(service.Spec.Task.Networks).Target));
         Assert.Contains("shop_web does not get / without --with host", _warnings);
         Assert.Contains("skep.route", Restore(manifest, "drill", "routes").ToString());
+    }
+
+    [Fact]
+    public void Creates_an_excluded_directory_empty_but_not_one_that_the_backup_lacks()
+    {
+        StackSpec stack = Shop.Of(Shop.Service("web").With(static spec =>
+        {
+            spec.Task.Container.Mounts.Add([new Mount { Source = "/srv/cache" }, new Mount { Source = "/srv/data" }]);
+            spec.Annotations.Labels["skep.bind-create"] = "/srv/cache,/srv/data";
+        }));
+        stack.Backup = new() { Exclude = { "/srv/cache" } };
+
+        StackSpec restored = Restore(new() { Stack = stack });
+
+        Assert.Equal("/srv/cache", restored.Services[0].Spec.Annotations.Labels["skep.bind-create"]);
+        Assert.Equal(["shop_web starts only on a node that has /srv/data: copy or create that there"], _warnings);
+    }
+
+    [Fact]
+    public async Task Gives_a_team_no_copy_of_a_volume_that_it_was_never_granted()
+    {
+        _c.Start(new DeployStackRequest { Stack = Shop.Of(Shop.Service("web")), Owner = "team=shop" });
+        _c.Finish();
+        StackBackupManifest manifest = BackUp();
+        manifest.Volumes.Add(new BackedUpVolume { Name = "bank_data" });
+        var request = new RestoreStackRequest { As = "drill" };
+        var stack = new RestoredStack(manifest, request);
+        request.Deploy = new(stack.ToDeployment(static _ => true, _warnings)) { AnyLabel = { "team=shop" } };
+        var plan = new RestorePlan(stack, request);
+        PlannedDeployment planned = await _c.Stacks.PlanAsync(request.Deploy, plan.Data, TestContext.Current.CancellationToken);
+
+        RpcException refusal = Assert.Throws<RpcException>(() => plan.Check(_c.Store, planned));
+
+        Assert.EndsWith("swarmctl stack grant shop volume=bank_data", refusal.Status.Detail);
     }
 
     [Theory]

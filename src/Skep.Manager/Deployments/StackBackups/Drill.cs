@@ -94,6 +94,10 @@ internal sealed class Drill
     private static void RemoveLabels(ServiceSpec spec, params IEnumerable<string> keys) =>
         keys.ToList().ForEach(key => spec.Annotations.Labels.Remove(key));
 
+    private static bool IsOfRoutes(string label) =>
+        label.StartsWith(SkepLabels.Route.Name, StringComparison.Ordinal)
+            || label.StartsWith("traefik.", StringComparison.OrdinalIgnoreCase);
+
     private static List<string> GroupOf(ServiceSpec spec) =>
         spec.Annotations.Labels.TryGetValue(SkepLabels.VolumeGroup.Name, out string? group) ? CsvLine.Split(group) : [];
 
@@ -127,12 +131,10 @@ internal sealed class Drill
         }
 
         // Its policy may depend on the original's topics or routes.
-        RemoveLabels(spec, SkepLabels.Autoscale.Name, SkepLabels.BindNode.Name);
+        RemoveLabels(spec, SkepLabels.Autoscale.Name, SkepLabels.BindCreate.Name);
         if (!_with.Contains(Routes))
         {
-            RemoveLabels(
-                spec, spec.Annotations.Labels.Keys.Where(static key => key.StartsWith(SkepLabels.Route.Name, StringComparison.Ordinal)
-                || key.StartsWith("traefik.", StringComparison.OrdinalIgnoreCase)));
+            RemoveLabels(spec, spec.Annotations.Labels.Keys.Where(IsOfRoutes));
         }
         if (!_with.Contains(Ports))
         {

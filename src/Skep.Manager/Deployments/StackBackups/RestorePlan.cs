@@ -33,6 +33,10 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
     /// <summary>In the order of the manifest's volumes.</summary>
     public List<RestoredVolume> Volumes { get; } = [];
 
+    /// <summary>Those that return to a path.</summary>
+    public IEnumerable<(BackedUpVolume From, RestoredVolume To)> Directories =>
+        stack.Manifest.Volumes.Zip(Volumes).Where(static pair => pair.Second.IsDirectory);
+
     /// <summary>The deployment as it can be planned before the volumes are there.</summary>
     /// <param name="hasImages">If not, they are planned as those of a registry.</param>
     public DeployStackRequest DeploymentToCheck(bool hasImages)
@@ -80,6 +84,7 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
         }
         foreach ((BackedUpVolume from, string name, string? present) in volumes)
         {
+            CheckSource(store.Read(view => SharedKinds.AccessOf(view, stack.Manifest.Stack.Name)), from);
             bool isDirectory = stack.IsDirectory(from);
 
             // Only its node knows whether a directory has files.
@@ -118,8 +123,7 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
     public DeployStackRequest FinalDeployment()
     {
         DeployStackRequest deploy = request.Deploy.Clone();
-        foreach ((BackedUpVolume from, RestoredVolume to) in stack.Manifest.Volumes.Zip(Volumes).Where(
-            static pair => pair.Second.IsDirectory))
+        foreach ((BackedUpVolume from, RestoredVolume to) in Directories)
         {
             foreach (ServiceSpec writer in WritersOf(from, deploy))
             {
@@ -170,9 +174,24 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
             .Concat(newer.Select(static name => $"volume {name} is not in the backup, and keeps its present data"));
     }
 
+    // An administrator may have given a team's service data that the team itself may not mount. The copy would be the team's.
+    private void CheckSource(StackAccess source, BackedUpVolume from)
+    {
+        bool isDirectory = from.Path.Length > 0;
+        string grant = isDirectory ? StackGrants.OfPath(from.Path) : StackGrants.OfVolume(from.Name);
+        bool needsGrant = isDirectory ? request.NeedsGrants : request.Deploy.AnyLabel.Count > 0;
+        if (needsGrant && !from.IsEntrusted && !source.Grants.Contains(grant))
+        {
+            string? newOwner = source.Owner.Length == 0 && stack.Manifest.Owner.Length > 0 ? stack.Manifest.Owner : null;
+            throw Refusal.Denied(
+                $"the backup has {StackRepository.Describe(from)}, which was not granted to the stack. An administrator can restore it, "
+                + $"or allow that with: {StackGrants.CommandFor(source.Name, newOwner, [grant])}");
+        }
+    }
+
     private void CheckGrantOfPath(AccessPlan access, string path)
     {
-        string grant = $"{StackGrants.Bind}={path}";
+        string grant = StackGrants.OfPath(path);
         if (request.NeedsGrants && !access.After.Grants.Contains(grant))
         {
             string? newOwner = access.Before.Owner == access.After.Owner ? null : access.After.Owner;
@@ -205,14 +224,16 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
             return known;
         }
         HashSet<string> together = [.. stack.Manifest.Volumes.Where(volume => volume.NodeName == formerNode).Select(stack.NameOf)];
-        List<ServiceSpec> users = [.. request.Deploy.Stack.Services.Select(static s => s.Spec).Where(
-            spec => VolumesOf(spec).Concat(HostBinds.PathsOf(spec.Task)).Any(together.Contains))];
+        List<ServiceSpec> users =
+        [
+            .. request.Deploy.Stack.Services.Select(static service => service.Spec)
+                .Where(spec => VolumesOf(spec).Concat(HostBinds.PathsOf(spec.Task)).Any(together.Contains)),
+        ];
 
         // Data that was on several nodes stays apart if it can: it may be the replicas of a database.
         string? named = store.Read(view => NodeNamed(view, formerNode))?.Id;
-        string? nodeId =
-            (named is null ? null : Choose([$"node.id=={named}"])) ?? Choose(_nodes.Values.Select(static id => $"node.id!={id}"))
-            ?? Choose([]);
+        string? nodeId = named is null ? null : Choose([$"node.id=={named}"]);
+        nodeId ??= Choose(_nodes.Values.Select(static id => $"node.id!={id}")) ?? Choose([]);
         return _nodes[formerNode] = nodeId ?? throw Refusal.Precondition(
             $"no node can run the services of {UserText.List(together)}: check their constraints and host options, or choose "
             + "one with --node");

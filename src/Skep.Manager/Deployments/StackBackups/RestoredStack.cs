@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Labels;
+using Skep.Specs.Notations;
 using Skep.Specs.Stacks;
 using Skep.V1;
 
@@ -68,8 +69,7 @@ internal sealed class RestoredStack
         StackSpec stack = Manifest.Stack.Clone();
         foreach (ServiceSpec spec in stack.Services.Select(static service => service.Spec))
         {
-            // A directory that is missing must not be created empty.
-            spec.Annotations.Labels.Remove(SkepLabels.BindCreate.Name);
+            LimitCreatedPaths(spec, warnings);
             spec.Annotations.Labels.Remove(SkepLabels.BindNode.Name);
             StackNodes.Unconstrain(spec, nodeId => !isNode(nodeId));
         }
@@ -97,6 +97,27 @@ internal sealed class RestoredStack
 
         // With the files, an edit of the drill would bring back all that it is cut off from.
         return new() { Stack = stack, Source = _drill is null ? Manifest.Source : null, Owner = Manifest.Owner, Prune = true };
+    }
+
+    // A directory that the backup should have had must not be created empty.
+    private void LimitCreatedPaths(ServiceSpec spec, IList<string> warnings)
+    {
+        List<string> lacking =
+        [
+            .. HostBinds.PathsOf(spec.Task).Except(Manifest.Stack.Backup?.Exclude ?? [])
+                .Where(path => !Manifest.Volumes.Any(volume => volume.Path.Length > 0 && HostBinds.IsWithin(path, volume.Path))),
+        ];
+        if (lacking.Count == 0 || SkepLabels.Requested(spec).HasPerNodeVolumes || _drill is not null)
+        {
+            return;
+        }
+        List<string> created = [.. SkepLabels.Requested(spec).CreatedPaths.Except(lacking)];
+        spec.Annotations.Labels.Remove(SkepLabels.BindCreate.Name);
+        if (created.Count > 0)
+        {
+            spec.Annotations.Labels[SkepLabels.BindCreate.Name] = CsvLine.Join(created);
+        }
+        warnings.Add($"{spec.Annotations.Name} starts only on a node that has {UserText.List(lacking)}: copy or create that there");
     }
 
     private bool IsLeftOut(ServiceSpec spec) => SkepLabels.Requested(spec).IsScheduled

@@ -159,9 +159,8 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         _here = await attempt.OpenAsync(nodeId: "", _subject, ct);
         _repository = new(location, _stack, StackRepository.HostOf(attempt.Read(ClusterObject.Find)?.Id ?? "", owner), _here);
         await _repository.OpenAsync(StackRepository.Manifests, ct);
-        bool hadBackups =
-            attempt.Read(view => BackupSchedules.Find(view, _subject))?.Schedule is { SucceededAt: not null, SuspendedBecause: "" } schedule
-            && schedule.Location == _settings.Repository;
+        BackupSchedule? schedule = attempt.Read(view => BackupSchedules.Find(view, _subject))?.Schedule;
+        bool hadBackups = schedule is { SucceededAt: not null, SuspendedBecause: "" } && schedule.Location == _settings.Repository;
         if (hadBackups && (await _repository.ListAsync(StackRepository.Manifests, ct)).Count == 0)
         {
             const string Vanished = "its earlier backups have vanished from the repository";
@@ -219,16 +218,14 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         }
         attempt.Step = "deleting old backups";
         List<BackupSnapshot> backups = _snapshots[StackRepository.Manifests].FindAll(snapshot => snapshot.ClusterId == _repository.Host);
-        List<BackupSnapshot> expired = Retention.Expired(
-            backups, backups.Single(backup => backup.Id == latest), keep, CronSchedule.Parse(_settings.Schedule, _settings.TimeZone)
-                .LocalTimeOf);
+        var schedule = CronSchedule.Parse(_settings.Schedule, _settings.TimeZone);
+        List<BackupSnapshot> expired = Retention.Expired(backups, backups.Single(b => b.Id == latest), keep, schedule.LocalTimeOf);
         foreach (BackupSnapshot backup in expired)
         {
             await ListFormerPartsAsync(backup, ct);
         }
         await _repository.DeleteAsync(StackRepository.Manifests, expired.Select(static backup => backup.Id), ct);
-        foreach ((string part, List<BackupSnapshot> snapshots) in _snapshots.Where(
-            static p => p is { Key: not StackRepository.Manifests, Value.Count: > 0 }))
+        foreach ((string part, List<BackupSnapshot> snapshots) in _snapshots.Where(static p => p.Key != StackRepository.Manifests))
         {
             await _repository.DeleteAsync(part, Retention.UnusedParts(snapshots, backups, expired), ct);
         }

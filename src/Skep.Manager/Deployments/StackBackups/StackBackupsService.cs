@@ -111,7 +111,21 @@ public sealed class StackBackupsService : Contract.StackBackupsBase
     }
 
     public override Task<IncompleteRestore> AbandonRestore(GetStackRequest request, ServerCallContext context) =>
-        _parts.Operator.WriteAsync(tx =>
+        _parts.Operator.WriteAsync(tx => Abandon(tx, request));
+
+    /// <inheritdoc cref="VolumeOperator.RunForStack"/>
+    internal Task RunAsync(OperationAttempt attempt, CancellationToken ct)
+    {
+        if (attempt.Stored.Backup is not null)
+        {
+            return new StackBackup(_parts, attempt).RunAsync(ct);
+        }
+        return _restores.TryRemove(attempt.Operation.Id, out StackRestore? restore)
+            ? restore.RunAsync(attempt, ct)
+            : throw new IOException("it was interrupted by a restart or change of the leader");
+    }
+
+    private static IncompleteRestore Abandon(WriteTransaction tx, GetStackRequest request)
     {
         RequireWholeOrFreeStack(tx, request);
         IncompleteRestore restore = IncompleteRestores.Failed(tx).FirstOrDefault(failed => failed.Stack == request.Name)
@@ -126,18 +140,6 @@ public sealed class StackBackupsService : Contract.StackBackupsBase
             StoredOperations.Ended.Put(tx, id, new(failed) { State = VolumeOperation.Types.State.Canceled });
         }
         return restore;
-    });
-
-    /// <inheritdoc cref="VolumeOperator.RunForStack"/>
-    internal Task RunAsync(OperationAttempt attempt, CancellationToken ct)
-    {
-        if (attempt.Stored.Backup is not null)
-        {
-            return new StackBackup(_parts, attempt).RunAsync(ct);
-        }
-        return _restores.TryRemove(attempt.Operation.Id, out StackRestore? restore)
-            ? restore.RunAsync(attempt, ct)
-            : throw new IOException("it was interrupted by a restart or change of the leader");
     }
 
     private static void RequireWholeStack(IStoreView view, string stack, IReadOnlyCollection<string> anyLabel)
@@ -209,9 +211,8 @@ public sealed class StackBackupsService : Contract.StackBackupsBase
         return all.FindAll(snapshot => seesAll || request.AnyLabel.Any(label => StackRepository.IsOfOwner(snapshot, label)));
     }
 
-    private BackupRepository LocationOf(StackInRepository request) => request.Location
-        ?? _store.Read(view => StoredRepositories.Get(view, StackRequests.RepositoryFor(view, request.Stack, request.Repository)))
-        .Repository;
+    private BackupRepository LocationOf(StackInRepository request) => request.Location ?? _store.Read(
+        view => StoredRepositories.Get(view, StackRequests.RepositoryFor(view, request.Stack, request.Repository)).Repository);
 
     private async Task<T> ReadAsync<T>(StackInRepository request, Func<StackRepository, Task<T>> read, CancellationToken ct)
     {

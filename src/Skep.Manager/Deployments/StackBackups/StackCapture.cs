@@ -21,11 +21,13 @@ internal sealed class StackCapture
     private readonly StackObjects _objects;
     private readonly StoredDeployment? _deployment;
     private readonly KeptDeployment? _kept;
+    private readonly StackAccess _access;
     private readonly Dictionary<string, string> _fileNames = new(StringComparer.Ordinal);
 
     public StackCapture(IStoreView view, string stack)
     {
         (_view, _objects, _deployment) = (view, new(stack, StoredDeployments.Objects(view)), StoredDeployments.Find(view, stack));
+        _access = SharedKinds.AccessOf(view, stack);
         Services = [.. StackData.ServicesByStack(view)[stack].OrderBy(StackObjects.NameOf, StringComparer.Ordinal)];
         Spec = new() { Name = stack, Backup = _deployment?.Backup, Topics = { _deployment?.Topics ?? [] } };
         Spec.Services.Add(Services.Select(Declare));
@@ -54,7 +56,7 @@ internal sealed class StackCapture
             Stack = Spec,
             Source = _kept?.Source,
             SourceReaders = { ReadersOfSource() },
-            Owner = SharedKinds.AccessOf(_view, Spec.Name).Owner,
+            Owner = _access.Owner,
             NodeName = nodeId is null ? "" : VolumeChecks.NameOf(_view, nodeId),
             Volumes = { data.Volumes.Select(Describe), data.Directories.Select(Describe) },
             Images = { ImageArchive.UsedBy(_view, Services.Select(static service => service.Spec)) },
@@ -62,7 +64,13 @@ internal sealed class StackCapture
         };
     }
 
-    private BackedUpVolume Describe(string volume) => new() { Name = volume, NodeName = NodeNames.Of(VolumeChecks.NodeOf(_view, volume)) };
+    private BackedUpVolume Describe(string volume) => new()
+    {
+        Name = volume,
+        NodeName = NodeNames.Of(VolumeChecks.NodeOf(_view, volume)),
+        IsEntrusted = _access.Owns(volume) || _access.Grants.Contains(StackGrants.OfVolume(volume))
+            || Services.Exists(service => ImageVolumes.Of(service.Spec).Any(kept => kept.Name == volume)),
+    };
 
     private BackedUpVolume Describe(PinnedDirectory directory)
     {
@@ -73,6 +81,7 @@ internal sealed class StackCapture
             Name = StackRepository.PartFor(node, directory.Path),
             NodeName = node,
             Path = directory.Path,
+            IsEntrusted = _access.Grants.Contains(StackGrants.OfPath(directory.Path)),
             Services = { directory.Writers.Select(StackObjects.NameOf) },
             Projects = { ofNode.Where(bound => HostBinds.IsWithin(bound.Path, directory.Path)) },
         };

@@ -35,8 +35,7 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
         await RestoreImagesAsync(ct);
         RequireValid(
             (await parts.Stacks.PlanAsync(plan.DeploymentToCheck(hasImages: true), plan.Data, ct)).Plan, "the stack cannot be deployed");
-        foreach ((BackedUpVolume from, RestoredVolume to) in _manifest.Volumes.Zip(plan.Volumes).Where(
-            static pair => pair.Second.IsDirectory))
+        foreach ((BackedUpVolume from, RestoredVolume to) in plan.Directories)
         {
             await ClaimDirectoryAsync(from, to, ct);
         }

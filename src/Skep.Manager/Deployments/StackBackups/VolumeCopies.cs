@@ -87,12 +87,18 @@ internal sealed class VolumeCopies(OperationAttempt attempt, StackRepository rep
     // A directory has no identity, as a volume has. If its disk is not mounted, its backups must not displace the good ones.
     private async Task CheckWasEmptyAsync(BackedUpVolume directory, CancellationToken ct)
     {
-        if (attempt.Stored.Backup.Stack.Keep is not null && await repository.ListAsync(directory.Name, ct) is [.., { SizeBytes: > 0 }])
+        if (await repository.ListAsync(directory.Name, ct) is not [.., { SizeBytes: > 0 }])
         {
-            string reason = $"{StackRepository.Describe(directory)} is empty, and had data in the last backup";
-            await attempt.WriteAsync((tx, stored) => StoredVolumes.SuspendBackups(tx, stored.Backup.Volume, reason), ct);
-            throw new IOException($"{reason}; restore it, or back up once more to accept that");
+            return;
         }
+        string reason = $"{StackRepository.Describe(directory)} is empty, and had data in the last backup";
+        if (attempt.Stored.Backup.Stack.Keep is null)
+        {
+            await attempt.WarnAsync([reason], ct);
+            return;
+        }
+        await attempt.WriteAsync((tx, stored) => StoredVolumes.SuspendBackups(tx, stored.Backup.Volume, reason), ct);
+        throw new IOException($"{reason}; restore it, or back up once more to accept that");
     }
 
     private Task FinishAsync(CancellationToken ct)

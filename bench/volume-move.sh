@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# bench/volume-move.sh [MIB [ROUNDS]]: the downtime of a volume move, in turns with the last pass of rsync for the same changes.
-# Needs root, ./run --build (or SKEP_BIN), and Debian's docker.io, busybox-static and rsync. It runs in namespaces of its own.
+# bench/volume-move.sh [MIB [ROUNDS]]: the downtime of a volume move, in turns with the last pass of rsync for the same changes,
+# and then that of a stack's backup.
+# Needs root, ./run --build (or SKEP_BIN), and Debian's docker.io, busybox-static, restic and rsync. It runs in namespaces of its own.
 set -euo pipefail
 [ $$ = 1 ] || exec unshare --net --pid --mount-proc --kill-child "$0" "$@"
 mib=${1:-1024} rounds=${2:-3} work=$(mktemp -d)
@@ -44,7 +45,7 @@ TASK
 
 start_node 1 --listen-remote-api 127.0.0.1:4242
 swarmctl service create --name db --image writer --network host --mount type=volume,source=data,target=/data --stop-grace-period 1m \
-  --command /busybox --args sh,/task --detach=false >/dev/null
+  --label com.docker.stack.namespace=bench --command /busybox --args sh,/task --detach=false >/dev/null
 start_node 2 --join-addr 127.0.0.1:4242 --join-token "$(swarmctl cluster inspect default | awk '/Worker:/ { print $2 }')"
 head -c "${mib}M" /dev/urandom | tee "$work/copy" >"$(data 1)/table"
 
@@ -60,5 +61,15 @@ for ((round = 1, from = 1, to = 2; round <= rounds; round++, from = to, to = 3 -
   }' "$(data $to)"/{stopped,started}
   cmp "$(data $from)/table" "$(data $to)/table"
   swarmctl volume rm data --node "node-$from" >/dev/null
+done
+
+swarmctl repository add here "$work/repository" --passphrase-file <(echo bench passphrase) >/dev/null
+for ((round = 1; round <= rounds; round++)); do
+  sync
+  began=$EPOCHREALTIME
+  swarmctl stack backup bench >/dev/null
+  awk -v began="$began" -v ended="$EPOCHREALTIME" 'NR == 1 { stopped = $1 } NR == 2 {
+    printf "downtime %.2f s, whole backup %.1f s\n", $1 - stopped, ended - began
+  }' "$(data $from)"/{stopped,started}
 done
 swarmctl service rm db >/dev/null

@@ -51,6 +51,20 @@ public sealed class The_backup_schedule_of_a_stack
     }
 
     [Fact]
+    public void Is_named_when_one_of_its_volumes_is_to_be_restored_alone()
+    {
+        _c.Succeed(WithBackup(Shop.Usual()));
+        StoredVolumeOperation backup = RequestBackup();
+        backup.Operation.Volumes.Add("shop_data");
+        _c.Manager.Write(tx => BackupSchedules.RecordResult(tx, new(backup) { IsCommitted = true }, _c.Manager.Now));
+
+        RpcException refusal = Assert.Throws<RpcException>(() => _c.Store.Read(
+            view => BackupRequests.Restore(view, new() { Volume = "shop_data", Replace = true }, _c.Manager.Now)));
+
+        Assert.EndsWith("swarmctl stack restore shop --replace", refusal.Status.Detail);
+    }
+
+    [Fact]
     public void Needs_a_repository_that_is_defined()
     {
         StackSpec stack = WithBackup(Shop.Usual());

@@ -14,4 +14,8 @@ internal sealed record BackupParts(
     VolumeOperator Operator,
     OpenVolumeSession Open,
     ImageArchive Images,
-    TimeProvider Time);
+    TimeProvider Time)
+{
+    /// <summary>Of PBKDF2, and a part of the format. So many that a node cannot guess the passphrase from its key.</summary>
+    public int KeyIterations { get; init; } = 600_000;
+}

@@ -157,7 +157,8 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         attempt.Step = "opening the repository";
         BackupRepository location = attempt.Read(view => StoredRepositories.Get(view, _settings.Repository)).Repository;
         _here = await attempt.OpenAsync(nodeId: "", _subject, ct);
-        _repository = new(location, _stack, StackRepository.HostOf(attempt.Read(ClusterObject.Find)?.Id ?? "", owner), _here);
+        string host = StackRepository.HostOf(attempt.Read(ClusterObject.Find)?.Id ?? "", owner);
+        _repository = new(location, _stack, host, _here, parts.KeyIterations);
         await _repository.OpenAsync(StackRepository.Manifests, ct);
         BackupSchedule? schedule = attempt.Read(view => BackupSchedules.Find(view, _subject))?.Schedule;
         bool hadBackups = schedule is { SucceededAt: not null, SuspendedBecause: "" } && schedule.Location == _settings.Repository;

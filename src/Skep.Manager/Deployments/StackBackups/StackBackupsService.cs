@@ -231,7 +231,7 @@ public sealed class StackBackupsService : Contract.StackBackupsBase
             using IVolumeSession session = await _parts.Open("", new() { Volume = VolumeBackups.OfStack(request.Stack) }, ct);
 
             // Handlers run on the sockets' threads, which must not block.
-            return await Task.Run(() => read(new(location, request.Stack, host: "", session)), ct);
+            return await Task.Run(() => read(new(location, request.Stack, host: "", session, _parts.KeyIterations)), ct);
         }
         catch (IOException e)
         {

@@ -14,7 +14,7 @@ namespace Skep.Manager.StackBackups;
 /// else.
 /// </summary>
 /// <param name="host">The host name of new snapshots. Those with another are never deleted.</param>
-internal sealed class StackRepository(BackupRepository location, string stack, string host, IVolumeSession session)
+internal sealed class StackRepository(BackupRepository location, string stack, string host, IVolumeSession session, int keyIterations)
 {
     /// <summary>The name of a part.</summary>
     public const string Manifests = "", Images = "_images", Topics = VolumeBackups.Streams;
@@ -22,11 +22,10 @@ internal sealed class StackRepository(BackupRepository location, string stack, s
     public const uint Format = 1;
 
     private const int MaxManifestBytes = 16 * 1024 * 1024;
-    private const int KeyBytes = 32, KeyIterations = 600_000;
+    private const int KeyBytes = 32;
 
-    // It is slow, so that a node cannot guess the passphrase from its key.
     private readonly Lazy<Task<byte[]>> _key = new(() => Task.Run(() => Rfc2898DeriveBytes.Pbkdf2(
-        location.Passphrase, Encoding.UTF8.GetBytes($"skep stack {stack}"), KeyIterations, HashAlgorithmName.SHA256, KeyBytes)));
+        location.Passphrase, Encoding.UTF8.GetBytes($"skep stack {stack}"), keyIterations, HashAlgorithmName.SHA256, KeyBytes)));
 
     public string Host => host;
 

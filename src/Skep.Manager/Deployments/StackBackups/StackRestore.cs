@@ -28,7 +28,8 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
     public async Task RunAsync(OperationAttempt attempt, CancellationToken ct)
     {
         _attempt = attempt;
-        _repository = new(location, _manifest.Stack.Name, host: "", await attempt.OpenAsync(nodeId: "", attempt.Operation.Volumes[0], ct));
+        IVolumeSession here = await attempt.OpenAsync(nodeId: "", attempt.Operation.Volumes[0], ct);
+        _repository = new(location, _manifest.Stack.Name, host: "", here, parts.KeyIterations);
         bool isDeployed = attempt.Read(view => StackData.ServicesByStack(view).Contains(plan.Stack.Name));
         await CheckPartsAsync(readsAll: isDeployed, ct);
         await CheckNodesAsync(ct);
@@ -117,9 +118,10 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
 
     private async Task StopAsync(CancellationToken ct)
     {
+        // First, so that no interruption leaves the stack stopped without saying so.
+        await _attempt.AdvanceAsync(static (_, stored) => stored.HasStoppedStack = true, ct);
         StopStackResponse stopped =
             await parts.Stacks.StopAsync(new() { Name = plan.Stack.Name, AnyLabel = { plan.Request.Deploy.AnyLabel } }, ct);
-        await _attempt.WriteAsync(static (_, stored) => stored.HasStoppedStack = true, ct);
         await _attempt.WarnAsync(stopped.Warnings, ct);
         await _attempt.UntilAsync(WhyNotStopped, StopTimeout, ct);
 

@@ -45,7 +45,7 @@ internal sealed class ImageArchive(ImageParts parts)
 
     /// <summary>Whether the cluster lacks one of the images, or this manager one of their blobs.</summary>
     public async Task<bool> IsNeededAsync(IReadOnlyList<BackedUpImage> images) =>
-        (await parts.Blobs.LeaseAsync(BlobsOf(images))).Count > 0 || !images.All(IsRecorded);
+        images.Count > 0 && ((await parts.Blobs.LeaseAsync(BlobsOf(images))).Count > 0 || !images.All(IsRecorded));
 
     /// <param name="anyLabel">The labels of the caller's roles, as in a push.</param>
     public async Task RestoreAsync(IReadOnlyList<BackedUpImage> images, IReadOnlyList<string> anyLabel, Stream input, CancellationToken ct)

@@ -28,7 +28,6 @@ public abstract class CheckedCluster : OperationCluster
     protected static readonly string[] Nodes = ["n1", "n2", "n3"];
 
     private readonly SharedFleet _fleet = new();
-    private StacksService _stacks = null!;
     private WhyExplainer _why = null!;
     private int _ticks;
 
@@ -39,6 +38,10 @@ public abstract class CheckedCluster : OperationCluster
         (OnLeaderChange, OnTick) = (StartDeployer, Tick);
         StartDeployer();
     }
+
+    protected StacksService Stacks { get; private set; } = null!;
+
+    private protected ClusterDigest Digest => _why.Digest;
 
     /// <summary>False for agents of release 0.3.0, which neither report nor ask.</summary>
     protected bool AgentsCheck { get; set; } = true;
@@ -69,11 +72,11 @@ public abstract class CheckedCluster : OperationCluster
     protected DeployStackResponse StartDeployment(StackService[] services, bool prune = false)
     {
         _fleet.Set(Cluster.Store.Read(SchedulerCore.From).Fleet);
-        return _stacks.Deploy(new() { Stack = Shop.Of(services), Prune = prune }, StackCluster.Call).GetAwaiter().GetResult();
+        return Stacks.Deploy(new() { Stack = Shop.Of(services), Prune = prune }, StackCluster.Call).GetAwaiter().GetResult();
     }
 
     protected Deployment Deployment =>
-        _stacks.Get(new() { Name = Shop.Name }, StackCluster.Call).GetAwaiter().GetResult().Deployment;
+        Stacks.Get(new() { Name = Shop.Name }, StackCluster.Call).GetAwaiter().GetResult().Deployment;
 
     protected Deployment Deploy(StackService service, bool prune = false) => Deploy([service], prune);
 
@@ -185,7 +188,7 @@ public abstract class CheckedCluster : OperationCluster
     private void StartDeployer()
     {
         _why = new(Cluster.Store, Cluster.Waiting, _fleet, Cluster.Time);
-        _stacks = new(Cluster.Store, _fleet, _why, Cluster.Time, NullLogger.Instance)
+        Stacks = new(Cluster.Store, _fleet, _why, Cluster.Time, NullLogger.Instance)
         {
             PullImage = static (_, request, _, _) => Task.FromResult(request.Image == "missing" ? "not found" : null),
             RefreshVolumes = (nodes, _) =>
@@ -194,7 +197,7 @@ public abstract class CheckedCluster : OperationCluster
                 return Task.CompletedTask;
             },
         };
-        Cluster.Start(_stacks.NewDeployer());
+        Cluster.Start(Stacks.NewDeployer());
     }
 
     // The nodes report in turns, each about once a second.

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -22,7 +23,6 @@ public abstract class OperationCluster : VolumeCluster
     protected static readonly BackupRepository Repository = new() { Location = "/mnt/backup", Passphrase = "correct horse" };
 
     private readonly Continuations _continuations = new();
-    private VolumeOperator _leader = null!;
 
     protected OperationCluster()
     {
@@ -36,6 +36,8 @@ public abstract class OperationCluster : VolumeCluster
     }
 
     private protected SimulatedDisks Disks { get; }
+
+    private protected VolumeOperator Leader { get; private set; } = null!;
 
     /// <summary>Starts further loops on each new leader.</summary>
     protected Action? OnLeaderChange { get; set; }
@@ -55,14 +57,17 @@ public abstract class OperationCluster : VolumeCluster
     protected void ChangeLeader()
     {
         VolumeOperator leader = null!;
-        _leader = leader = new(
+        Leader = leader = new(
             Cluster.Store,
-            (node, request, ct) => _leader == leader ? OpenAsync(node, request, ct) : throw new IOException("not connected"),
+            (node, request, ct) => Leader == leader ? OpenAsync(node, request, ct) : throw new IOException("not connected"),
             Cluster.Time,
             NullLogger<VolumeOperator>.Instance);
         Cluster.StartManager();
         OnLeaderChange?.Invoke();
     }
+
+    /// <summary>For operations that do some of their work on the thread pool: the other loops run only when that is done.</summary>
+    private protected void WaitForPoolWith(TestThread thread) => _continuations.WaitForPool = thread.Serve;
 
     /// <summary>Starts the service db on n1, and lets it write.</summary>
     protected string StartDatabase(Action<ServiceSpec>? change = null)
@@ -77,7 +82,7 @@ public abstract class OperationCluster : VolumeCluster
         var fleet = new SharedFleet();
         fleet.Set(Cluster.Store.Read(SchedulerCore.From).Fleet);
         using var call = Call.From("n1");
-        Task<T> response = _continuations.Run(() => send(new(Cluster.Store, fleet, _leader, OpenAsync, Cluster.Time), call));
+        Task<T> response = _continuations.Run(() => send(new(Cluster.Store, fleet, Leader, OpenAsync, Cluster.Time), call));
         RunUntil(() => response.IsCompleted);
         return response.GetAwaiter().GetResult();
     }
@@ -134,7 +139,7 @@ public abstract class OperationCluster : VolumeCluster
             {
                 Assert.Fail($"{string.Join('\n', Cluster.Store.Read(StoredOperations.Active))}\n{Cluster.Describe()}");
             }
-            _continuations.Run(() => _leader.StepAsync(triggers: true, CancellationToken.None)).GetAwaiter().GetResult();
+            _continuations.Run(() => Leader.StepAsync(triggers: true, CancellationToken.None)).GetAwaiter().GetResult();
             Cluster.Run(0.1);
             OnTick?.Invoke();
             Write();
@@ -158,13 +163,15 @@ public abstract class OperationCluster : VolumeCluster
         }
     }
 
-    private Task<IVolumeSession> OpenAsync(string node, VolumeSessionRequest request, CancellationToken ct) =>
+    private protected virtual Task<IVolumeSession> OpenAsync(string node, VolumeSessionRequest request, CancellationToken ct) =>
         Task.FromResult(Disks.Open(node.Length == 0 ? "" : Cluster.Store.Read(view => VolumeChecks.Usable(view, node).Id), request));
 
     /// <summary>Keeps asynchronous code on the test's thread.</summary>
     private sealed class Continuations : SynchronizationContext
     {
-        private readonly Queue<Action> _pending = [];
+        private readonly ConcurrentQueue<Action> _pending = [];
+
+        public Action? WaitForPool { get; set; }
 
         public override void Post(SendOrPostCallback d, object? state) => _pending.Enqueue(() => d(state));
 
@@ -175,7 +182,7 @@ public abstract class OperationCluster : VolumeCluster
             try
             {
                 T result = start();
-                while (_pending.TryDequeue(out Action? next))
+                for (WaitForPool?.Invoke(); _pending.TryDequeue(out Action? next); WaitForPool?.Invoke())
                 {
                     next();
                 }

@@ -10,10 +10,10 @@ namespace Skep.Manager.Tests.Volumes;
 /// </summary>
 internal sealed class TestThread
 {
-    // If something else occupies the pool, agents are merely late, as they may be in reality.
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(200);
-
     private readonly ConcurrentQueue<Action> _requests = new();
+
+    /// <summary>If something else occupies the pool, agents are merely late, as they may be in reality.</summary>
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Runs a test on a thread outside the pool.</summary>
     public static Task StartAsync(Action test) =>
@@ -54,7 +54,7 @@ internal sealed class TestThread
         }
     }
 
-    private static void WaitForPool()
+    private void WaitForPool()
     {
         long started = Stopwatch.GetTimestamp();
         while (!IsPoolIdle() && Stopwatch.GetElapsedTime(started) < MaxWait)

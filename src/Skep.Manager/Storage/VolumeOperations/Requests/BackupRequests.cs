@@ -75,7 +75,7 @@ internal static class BackupRequests
     }
 
     public static BackupVolumeRequest ScheduledBackup(IStoreView view, string volume) => BackupSchedules.Find(view, volume)?.Backup
-        ?? throw Refusal.Invalid($"{VolumeBackups.Subject(volume)} has no backup schedule; specify a repository or a file");
+        ?? throw Refusal.Invalid(WhyNoSchedule(view, volume));
 
     /// <summary>The restic repository of one volume.</summary>
     public static BackupRepository Of(this BackupRepository repository, string volume) =>
@@ -186,5 +186,16 @@ internal static class BackupRequests
         return target.Id != present && VolumeChecks.WhyNotTarget(view, target, [request.Volume]) is { } reason
             ? throw Refusal.Precondition($"cannot restore volume {request.Volume} on {VolumeChecks.NameOf(view, target.Id)}: {reason}")
             : target.Id;
+    }
+
+    // The advice for a lost volume leads here, also if its only backups are those of a stack.
+    private static string WhyNoSchedule(IStoreView view, string volume)
+    {
+        string? stack = BackupSchedules.All(view).Where(schedule => schedule.Volumes.Contains(volume))
+            .Select(static schedule => VolumeBackups.StackOf(schedule.Volume)).OfType<string>().FirstOrDefault();
+        string reason = $"{VolumeBackups.Subject(volume)} has no backup schedule; specify a repository or a file";
+        return stack is null
+            ? reason
+            : $"{reason}. It is in the backups of stack {stack}; to restore that whole stack: swarmctl stack restore {stack} --replace";
     }
 }

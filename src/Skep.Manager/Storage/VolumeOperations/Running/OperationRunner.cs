@@ -149,15 +149,15 @@ internal sealed class OperationRunner(
         {
             warnings.Add("if the command had started, it may have changed the data, or may still be running");
         }
-        if (VolumeBackups.StackOf(attempt.Stored.Restore?.Volume ?? "") is { } stack
-            && attempt.Read(view => IncompleteRestores.Find(view, stack)) is { } incomplete)
+        string? stack = VolumeBackups.StackOf(attempt.Stored.Restore?.Volume ?? "");
+        if (stack is not null && attempt.Read(view => IncompleteRestores.Find(view, stack)) is { } incomplete)
         {
             warnings.Add(
                 $"a part of the data may have been restored, so the stack does not start. {IncompleteRestores.AdviceFor(incomplete)}");
         }
         else if (attempt.Stored.HasStoppedStack)
         {
-            warnings.Add("the stack is stopped, and its data is unchanged: repeat the restore, or run swarmctl stack start");
+            warnings.Add($"the stack may be stopped, but its data is unchanged: repeat the restore, or run swarmctl stack start {stack}");
         }
         if (attempt.Stored.Restore?.Volume == VolumeBackups.Streams)
         {

@@ -71,14 +71,13 @@ public sealed class Users_of_two_releases
     // The pages recognize a released leader by this code.
     private async Task StacksAreUnimplementedAsync()
     {
-        JsonNode login = await CallAsync(_newPort, "none", "Logins/LogIn", $$"""{"name": "ann", "password": "{{Password}}"}""");
-        Assert.Equal("Unimplemented", (string?)(await CallAsync(_newPort, (string)login["token"]!, "Stacks/List", "{}"))["code"]);
+        string token = await LogInAsync(_newPort);
+        Assert.Equal("Unimplemented", (string?)(await CallAsync(_newPort, token, "Stacks/List", "{}"))["code"]);
     }
 
     private static async Task CallsAreAdmittedOnceAsync(SkepCluster c, int port, Daemon current, string config)
     {
-        JsonNode login = await CallAsync(port, "none", "Logins/LogIn", $$"""{"name": "ann", "password": "{{Password}}"}""");
-        string token = (string)login["token"]!;
+        string token = await LogInAsync(port);
         await CallAsync(port, token, "Control/CreateConfig", $$"""{"spec": {"annotations": {"name": "{{config}}"}, "data": "aGk="} }""");
         JsonNode demoted = await CallAsync(port, token, "People/SetRole", """{"name": "ann", "grant": {"role": "VIEWER"}}""");
 
@@ -92,6 +91,19 @@ public sealed class Users_of_two_releases
         Assert.Equal(
             [$"(control socket) {config}-direct", $"ann {config}"],
             (await new Audit.AuditClient(socket).ListAsync(new() { Search = config })).Entries.Select(static e => $"{e.Who} {e.Target}"));
+    }
+
+    // A manager that has just returned may not know the leader yet.
+    private static async Task<string> LogInAsync(int port)
+    {
+        JsonNode login = null!;
+        await Wait.Until("the console reaches the leader", async () =>
+        {
+            login = await CallAsync(port, "none", "Logins/LogIn", $$"""{"name": "ann", "password": "{{Password}}"}""");
+            return (string?)login["code"] != "Unavailable";
+        });
+        Assert.True(login["token"] is not null, login.ToJsonString());
+        return (string)login["token"]!;
     }
 
     private static async Task<JsonNode> CallAsync(int port, string token, string method, string request) => JsonNode.Parse(

@@ -29,7 +29,11 @@ public sealed class Upgrades_of_a_cluster
             Assert.EndsWith("a later build", await LastWordsAsync(node.Program), StringComparison.Ordinal);
         }
         Assert.Equal(daemons, c.Daemons.Select(d => d.Pid));
-        Assert.Equal(tasks, await TasksAsync(c));
+        (string, int)[] tasksAfter = await TasksAsync(c);
+        if (!tasks.SequenceEqual(tasksAfter))
+        {
+            Assert.Fail($"a task was replaced:\n{said.Output}\n{await c.OkAsync("service", "ps", "stay")}\n{await c.LogsAsync()}");
+        }
         Assert.Equal("Every node already runs these binaries.\n", (await UpgradeAsync(c, package)).Ok);
     }
 

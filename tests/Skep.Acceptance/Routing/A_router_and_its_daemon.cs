@@ -121,7 +121,12 @@ public sealed class A_router_and_its_daemon(RouterCluster fixture) : IClassFixtu
             await Wait.Until(
                 "the route is reported as not served",
                 async () => (await _c.CtlAsync("route", "why", RouterCluster.Host)).Output.Contains("shop.test is not served"));
-            Assert.Matches("(?s)[1-9] critical.*traffic.next.sock", await _c.OkAsync("cluster", "status"));
+
+            // The cause is known only after the next start has failed.
+            await Wait.Until(
+                "the status is critical and names the cause",
+                async () => Regex.IsMatch(await _c.OkAsync("cluster", "status"), "(?s)[1-9] critical.*traffic.next.sock"),
+                () => _c.OkAsync("cluster", "status"));
         }
         finally
         {

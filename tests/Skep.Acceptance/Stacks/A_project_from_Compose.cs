@@ -280,7 +280,9 @@ public sealed class A_project_from_Compose(A_project_from_Compose.Fixture fixtur
         await c[1].Machine.Engine.SendAsync(HttpMethod.Post, $"/containers/{first.Status.Container.ContainerId}/stop");
         await c.UntilAsync("web runs again", async () => (await c.Skep.RunningAsync("slow_web")).Any(task => task.Id != first.Id));
         Assert.Equal("start\n", project.Read("data/log"));
-        Assert.DoesNotContain("slow_seed", await c.Skep.OkAsync("cluster", "status"), StringComparison.Ordinal);
+
+        // Only the list of data without a backup names it.
+        Assert.DoesNotMatch("(?<!/data of )slow_seed", await c.Skep.OkAsync("cluster", "status"));
         _ = (await project.StackAsync(null, "rm", "--detach=false")).Ok;
     }
 

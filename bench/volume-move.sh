@@ -63,6 +63,7 @@ for ((round = 1, from = 1, to = 2; round <= rounds; round++, from = to, to = 3 -
   swarmctl volume rm data --node "node-$from" >/dev/null
 done
 
+mkdir "$work/repository"
 swarmctl repository add here "$work/repository" --passphrase-file <(echo bench passphrase) >/dev/null
 for ((round = 1; round <= rounds; round++)); do
   sync

@@ -19,4 +19,7 @@ internal static partial class AccessLog
 
     [LoggerMessage(EventId = 2909, Level = LogLevel.Warning, Message = "The audit log could not store '{Entry}': {Reason}")]
     public static partial void AuditNotStored(this ILogger logger, string entry, string reason);
+
+    [LoggerMessage(EventId = 2910, Level = LogLevel.Information, Message = "The use of an API token was not recorded: {Reason}")]
+    public static partial void TokenUseNotStored(this ILogger logger, string reason);
 }

@@ -14,6 +14,9 @@ public static class NodeTraits
     /// <summary>The kind of the runtime for processes of the host.</summary>
     public const string ProcessRuntime = "process";
 
+    /// <summary>The engine label with the address at which a manager serves frameworks.</summary>
+    public const string OffersLabel = "skep.offers";
+
     /// <summary>The label of a node, or else of its engine, with the size of the disk that frameworks are offered.</summary>
     public const string DiskLabel = "skep.offers.disk";
 

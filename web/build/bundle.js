@@ -1,5 +1,5 @@
 // Bundles swarmctl's viewer into dist/, and the console into dist/console/, where each file is stored compressed.
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
@@ -25,10 +25,16 @@ await build({ ...common, entryPoints: ["viewer/viewer.ts"], outdir: "dist" });
 rmSync(CONSOLE, { recursive: true, force: true });
 mkdirSync(CONSOLE);
 
+const guides = ["start", "concepts", "operating", "reference"]
+  .flatMap((part) => readdirSync(`../docs/${part}`).map((file) => `${part}/${file}`))
+  .filter((file) => file.endsWith(".md"))
+  .map((file) => [file.slice(0, -".md".length), readFileSync(`../docs/${file}`, "utf8")]);
+const define = { GUIDE_TEXTS: JSON.stringify(Object.fromEntries(guides)) };
+
 // A library is one file that imports nothing, so a page can load it from any manager.
 const libraries = {};
-for (const name of ["archive", "chart", "screen", "terminal"]) {
-  libraries[name] = (await bundle(`console/libraries/${name}.ts`, { loader: { ".css": "text" } })).name;
+for (const name of ["archive", "chart", "editor", "guides", "screen", "terminal"]) {
+  libraries[name] = (await bundle(`console/libraries/${name}.ts`, { loader: { ".css": "text" }, define })).name;
 }
 
 // The first page and what it shares with the others load first. All other pages are one file, which loads right afterwards.

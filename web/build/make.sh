@@ -9,7 +9,7 @@ exec 9<.
 flock 9
 
 is_stale() { [ ! -e "$1" ] || [ -n "$(find "${@:2}" -newer "$1" -print -quit)" ]; }
-sources=(build console viewer ./*.json eslint.config.mjs ../src/Skep.{Api,SwarmKit}/Protos)
+sources=(build console viewer ./*.json eslint.config.mjs ../src/Skep.{Api,SwarmKit}/Protos ../docs/{start,concepts,operating,reference})
 
 if ! cmp -s package-lock.json node_modules/.installed; then
   npm ci --ignore-scripts --no-audit --no-fund --loglevel=error

@@ -56,6 +56,19 @@ public sealed class TokensService(ClusterStore store, TimeProvider time) : ApiTo
         return new();
     }
 
+    public override async Task<RecordTokenUseResponse> RecordUse(RecordTokenUseRequest request, ServerCallContext context)
+    {
+        await store.WriteAsync(tx =>
+        {
+            if (StoredTokens.Kind.Find(tx, request.Hash) is { } stored)
+            {
+                stored.Token.LastUsedAt = time.GetUtcNow().ToTimestamp();
+                StoredTokens.Kind.Put(tx, request.Hash, stored);
+            }
+        });
+        return new();
+    }
+
     private static bool IsOf(ApiToken token, string user) => user.Length == 0 || token.User == user;
 
     private static bool IsNamed(ApiToken token, string name) => token.Name.Equals(name, StringComparison.OrdinalIgnoreCase);

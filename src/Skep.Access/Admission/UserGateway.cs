@@ -46,8 +46,15 @@ public sealed class UserGateway(
 
     private CallInvoker Calls => _channel.Value.CreateCallInvoker();
 
+    private TokenUses TokenUses => LazyInitializer.EnsureInitialized(ref field, () => new(() => Calls, time, logger));
+
     /// <summary>Checks a session, and counts one more open call of its user until the result is disposed.</summary>
-    public Task<IDisposable> EnterAsync(Credentials credentials, CancellationToken ct) => _gatekeeper.EnterAsync(credentials, ct);
+    public async Task<IDisposable> EnterAsync(Credentials credentials, CancellationToken ct)
+    {
+        IDisposable place = await _gatekeeper.EnterAsync(credentials, ct);
+        TokenUses.Note(credentials.Token);
+        return place;
+    }
 
     /// <summary>The user, with the current roles, and the session.</summary>
     public (Person User, LoginSession Session) Identify(Credentials credentials) =>

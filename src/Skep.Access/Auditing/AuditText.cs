@@ -75,6 +75,7 @@ internal static class AuditText
             RemoveTokenRequest r => ("", PlainName(r.Name)),
             AllowOpenIdRequest r => ("", UserText.Short(r.Name)),
             LatestRecordsRequest r => ("", UserText.Short(r.Topic)),
+            CreateTopicRequest r => ("", UserText.Short(r.Name)),
             RunJobRequest r => Stored<Service>(r.ServiceId),
             UpdateClusterRequest r => (r.ClusterId, r.Spec?.Annotations?.Name),
             RemoveTaskRequest r => Stored<SwarmTask>(r.TaskId),

@@ -244,6 +244,7 @@ public static class CallCatalogue
             ("Secrets Configs Networks", Read(Narrowed<RowsRequest>(static r => r.AnyLabel))),
             ("NetworkServices", Read(Narrowed<NetworkServiceRowsRequest>(static r => r.AnyLabel))),
             ("History", Read(Narrowed<HistoryRequest>(static r => r.AnyLabel))),
+            ("Subsystems", Read(Somewhere(View))),
             ("Nodes", Read(Everywhere(View)))),
         .. Own(
             nameof(Usage), static () => Usage.Descriptor,
@@ -260,7 +261,8 @@ public static class CallCatalogue
             ("List Inspect", AtLeader(Everywhere(View))), ("Teardown", Write(Everywhere(Operate)))),
         .. Own(
             nameof(StreamsOverview), static () => StreamsOverview.Descriptor,
-            ("Brokers Topics Partitions Groups Status", Read(Everywhere(View))), ("Records", Write(Everywhere(Administer)))),
+            ("Brokers Topics Partitions Groups Status", Read(Everywhere(View))),
+            ("Records CreateTopic", Write(Everywhere(Administer)))),
         .. Own(
             nameof(CoordinationOverview), static () => CoordinationOverview.Descriptor,
             ("Status Sessions Browse", Read(Everywhere(View)))),
@@ -277,6 +279,7 @@ public static class CallCatalogue
             ("LogOut", Write(Checked<LogOutRequest>(Session, RequestChecks.LogOut)))),
         .. Own(
             nameof(ApiTokens), static () => ApiTokens.Descriptor,
+            ("RecordUse", OfManagers),
             ("Create", Write(Checked<CreateTokenRequest>(Session, RequestChecks.CreateToken))),
             ("List", Read(Checked<ListTokensRequest>(Session, static (c, r) => r.User = c.Has(Administer) ? r.User : c.Person.Name))),
             ("Remove", Write(Checked<RemoveTokenRequest>(Session, static (c, r) => r.User = c.Has(Administer) ? r.User : c.Person.Name)))),

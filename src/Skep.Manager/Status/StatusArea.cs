@@ -46,7 +46,7 @@ public sealed class StatusArea
         manager.Problems.Add(sampler.FindProblems);
 
         var history = new ChangeHistory(store, time, manager.Logger<ChangeHistory>());
-        Lists = manager.AddService(new ListsService(store, Why.Digest, nodes.Health, history));
+        Lists = manager.AddService(new ListsService(store, Why.Digest, nodes.Health, history) { Usage = nodes.Usage });
         manager.AddLoops(history);
         manager.OnElected(() => history.NoteElection(manager.Identity.Current.NodeId, manager.Members.View.Voters.Count()));
 

@@ -94,7 +94,7 @@ internal sealed class OffersOnManager : IManagerService
             return new(IsSelf: true);
         }
         Docker.Swarmkit.V1.Node? leader = members.LeaderId == 0 || members.LeaderId == members.SelfId ? null : NodeOf(members.LeaderId);
-        string? address = leader?.Description?.Engine?.Labels.GetValueOrDefault(OffersFlags.Label);
+        string? address = leader?.Description?.Engine?.Labels.GetValueOrDefault(NodeTraits.OffersLabel);
         return leader is null ? new(IsSelf: false, WhyNone: "the managers have no leader: try again")
             : new(IsSelf: false, address, $"the leader {ObjectNames.Of(leader)} runs without --offers: set that flag on all managers");
     }

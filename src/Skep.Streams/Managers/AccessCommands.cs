@@ -19,13 +19,17 @@ internal static class AccessCommands
     }
 
     /// <exception cref="RpcException">The command is refused, or there is no leader.</exception>
-    public static async Task<Outcome> RunAsync(StreamsService streams, StreamsCommand command)
+    public static Task<Outcome> RunAsync(StreamsService streams, StreamsCommand command) =>
+        RunAsync(streams, () => streams.ProposeAndSpreadAsync(command, default));
+
+    /// <exception cref="RpcException">The change is refused, or there is no leader.</exception>
+    public static async Task<Outcome> RunAsync(StreamsService streams, Func<Task<Outcome>> change)
     {
         RequireBegun(streams);
         Outcome outcome;
         try
         {
-            outcome = await streams.ProposeAndSpreadAsync(command, default);
+            outcome = await change();
         }
         catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)
         {
@@ -35,7 +39,7 @@ internal static class AccessCommands
         StatusCode code = outcome.Error switch
         {
             KafkaError.ResourceNotFound => StatusCode.NotFound,
-            KafkaError.DuplicateResource => StatusCode.AlreadyExists,
+            KafkaError.DuplicateResource or KafkaError.TopicAlreadyExists => StatusCode.AlreadyExists,
             _ => StatusCode.InvalidArgument,
         };
         return outcome.Error == 0 ? outcome : throw new RpcException(new Status(code, outcome.Message ?? ""));

@@ -34,7 +34,6 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
 
     private readonly StreamsMachine _machine = new();
     private readonly GroupTable _groupTable = new();
-    private readonly TopicCalls _topics;
     private readonly GroupCalls _groupCalls;
     private readonly TransactionCalls _transactionCalls;
     private readonly AccessCalls _access;
@@ -77,7 +76,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         Reports = new() { HighestCommitted = HighestCommitted };
         Groups = new GroupCoordinator(_groupTable, () => _machine.Current, time);
         var guard = new AccessGuard(() => _machine.Current.Access, time, _logger);
-        _topics = new TopicCalls(() => _machine.Current, ProposeAndSpreadAsync, Groups, guard);
+        Topics = new TopicCalls(() => _machine.Current, ProposeAndSpreadAsync, Groups, guard);
         _groupCalls = new GroupCalls(Groups, () => _machine.Current, guard);
         _assignedGroupCalls = new AssignedGroupCalls(Groups, () => _machine.Current, guard);
         _quotas = new QuotaCalls(() => _machine.Current, ProposeAndSpreadAsync, guard);
@@ -121,6 +120,8 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     internal CoordinatorState Coordinator => _groupTable.Current;
 
     internal PartitionMover Mover { get; }
+
+    internal TopicCalls Topics { get; }
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
 
@@ -259,7 +260,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
             else
             {
                 response.Body = UnsafeByteOperations.UnsafeWrap(await _transactionCalls.HandleAsync(call)
-                    ?? await _topics.HandleAsync(call)
+                    ?? await Topics.HandleAsync(call)
                     ?? await _groupCalls.HandleAsync(call)
                     ?? await _assignedGroupCalls.HandleAsync(call)
                     ?? await _quotas.HandleAsync(call)

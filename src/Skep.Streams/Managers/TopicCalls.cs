@@ -46,6 +46,20 @@ internal sealed class TopicCalls(
         return response is null ? default(ReadOnlyMemory<byte>?) : Call.Write(response, version);
     }
 
+    /// <summary>Creates a topic for a caller whose role was checked instead of the ACLs.</summary>
+    public async Task<Outcome> CreateAsync(CreateTopicRequest request)
+    {
+        var topic = new NewTopic
+        {
+            Name = request.Name,
+            NumPartitions = request.HasPartitions ? request.Partitions : -1,
+            ReplicationFactor = request.HasReplicationFactor ? short.CreateSaturating(request.ReplicationFactor) : (short)-1,
+            Configs = [.. request.Settings.Select(static setting => new CreateConfig { Name = setting.Key, Value = setting.Value })],
+        };
+        CreatedTopic created = await CreateAsync(topic, validateOnly: false);
+        return new(created.ErrorCode, created.ErrorMessage);
+    }
+
     // A broker takes a block of ids for its clients.
     private async Task<InitProducerIdResponse> TakeProducerIdsAsync()
     {

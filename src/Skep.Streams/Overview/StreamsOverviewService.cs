@@ -10,7 +10,7 @@ using Skep.V1;
 
 namespace Skep.Streams.Overview;
 
-/// <summary>Shows brokers, topics, partitions and consumer groups in pages, from what the managers know.</summary>
+/// <summary>Shows brokers, topics, partitions and consumer groups in pages, from what the managers know, and creates topics.</summary>
 /// <param name="streams">The managers' side of streams.</param>
 public sealed class StreamsOverviewService(StreamsService streams, Func<string, string> nameOfNode) : StreamsOverview.StreamsOverviewBase
 {
@@ -67,6 +67,12 @@ public sealed class StreamsOverviewService(StreamsService streams, Func<string, 
         return latest is { Error: "" }
             ? new() { Records = { latest.Records } }
             : throw new RpcException(new(StatusCode.Unavailable, latest?.Error ?? "the partition's leader is down or runs Skep 0.2.0"));
+    }
+
+    public override async Task<CreateTopicResponse> CreateTopic(CreateTopicRequest request, ServerCallContext context)
+    {
+        await AccessCommands.RunAsync(streams, () => streams.Topics.CreateAsync(request));
+        return new();
     }
 
     /// <summary>What is wrong with brokers and partitions.</summary>

@@ -42,8 +42,12 @@ internal static class TokenCommands
 
     private static async Task ListAsync(Session s, CancellationToken ct) => s.WriteList(
         (await ClientOf(s).ListAsync(new(), cancellationToken: ct).OrUnsupportedAsync()).Tokens,
-        ["Name", "User", "Created", "Created By", "Expires"],
-        t => [t.Name, t.User, HumanTime.Ago(t.CreatedAt, s.Now), t.CreatedBy, ExpiryOf(t.ExpiresAt.ToDateTimeOffset(), s.Now)]);
+        ["Name", "User", "Created", "Created By", "Expires", "Last Used"],
+        t =>
+        [
+            t.Name, t.User, HumanTime.Ago(t.CreatedAt, s.Now), t.CreatedBy, ExpiryOf(t.ExpiresAt.ToDateTimeOffset(), s.Now),
+            t.LastUsedAt is null ? "" : HumanTime.Ago(t.LastUsedAt, s.Now),
+        ]);
 
     private static string ExpiryOf(DateTimeOffset at, DateTimeOffset now) => $"{at:u}{(at <= now ? " (expired)" : "")}";
 

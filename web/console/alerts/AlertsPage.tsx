@@ -15,7 +15,7 @@ import { ErrorNote, State } from "../parts/State";
 import { Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
 import { words } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 
 export function AlertsPage() {
   const [shown, setShown] = useQuery("show");
@@ -60,7 +60,7 @@ export function AlertsPage() {
           ["Summary", (incident) => incident.summary, "wide"],
         ]}
       />
-      {useRights().has("ADMINISTRATOR") && <Receivers />}
+      {usePermissions().has("ADMINISTRATOR") && <Receivers />}
       <Command line="swarmctl incident ls" />
     </Page>
   );
@@ -86,6 +86,7 @@ function Receivers() {
         }
         rows={receivers.response?.receivers}
         keyOf={(receiver) => receiver.name}
+        guide="operating/alerts"
         empty="Nobody is notified of incidents. Add Slack, Alertmanager or a webhook."
         columns={[
           ["Name", ({ name, type = "WEBHOOK" }) => <Detailed detail={words(type)}>{name}</Detailed>],

@@ -1,15 +1,15 @@
-import type { NodeRow } from "@contracts";
+import type { NodeRow, TaskMark } from "@contracts";
 import { useWatch } from "../api/watch";
 import { NodeLink } from "../frame/Links";
 import { pathTo } from "../frame/route";
 import { NodeState } from "../nodes/NodeState";
 import { Card } from "../parts/Layout";
-import { Pending } from "../parts/State";
-import { count, counted, hueOf, numberOf, words } from "../text/format";
+import { Pending, type Tone } from "../parts/State";
+import { count, counted, numberOf, words } from "../text/format";
 
 const MAX_NODES = 24;
 
-/** Each node with a tile for each of its tasks. Tasks of a service have the same color. */
+/** Each node with a tile for each of its tasks. Its color is that of its state. */
 export function ClusterMap() {
   const { response, error } = useWatch("Lists/Nodes", { with_tasks: true, limit: MAX_NODES });
   const more = numberOf(response?.total) - MAX_NODES;
@@ -28,6 +28,13 @@ export function ClusterMap() {
   );
 }
 
+function stateOf({ running, service_state: service }: TaskMark, node: NodeRow): [Tone, string] {
+  if (node.state === "DOWN") return ["bad", "lost"];
+  if (service === "UNSTABLE") return ["bad", "crashing"];
+  if (running) return ["good", "running"];
+  return service === "FAILING" ? ["bad", "failing"] : ["busy", "starting"];
+}
+
 function NodeTile({ node }: { node: NodeRow }) {
   const { task_marks: marks = [], tasks = 0 } = node;
   return (
@@ -42,14 +49,14 @@ function NodeTile({ node }: { node: NodeRow }) {
         </div>
       </div>
       <div class="marks">
-        {marks.map(({ name = "", service_id: id, running }, index) => {
-          const state = node.state === "DOWN" ? "lost" : running ? "running" : "starting";
+        {marks.map((mark, index) => {
+          const { name = "", service_id: id } = mark;
+          const [tone, state] = stateOf(mark, node);
           const service = name.replace(/\.[^.]*$/, "");
           return (
             <a
               key={index}
-              class={state}
-              style={{ "--hue": hueOf(service) }}
+              class={tone}
               title={`${name}, ${state}`}
               aria-label={`${name}, ${state}`}
               href={id ? pathTo("services", id) : pathTo("frameworks")}

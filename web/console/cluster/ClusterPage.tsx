@@ -4,28 +4,32 @@ import { useEffect, useState } from "preact/hooks";
 import { useWatch } from "../api/watch";
 import { loadPages } from "../frame/loadPages";
 import { pathTo } from "../frame/route";
-import { Page } from "../parts/Layout";
+import { Card, Page } from "../parts/Layout";
 import { ErrorNote, Pending } from "../parts/State";
 import { NewServiceButton, ServiceList } from "../services/ServicesPage";
+import { DeployButton, type ListedStack, StackList, useStacks } from "../stacks/StackList";
 import { count, type Count, counted, numberOf } from "../text/format";
 import { ChangesAndUse } from "../usage/ChangesAndUse";
 import { Meter } from "../usage/Meter";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { ClusterMap } from "./ClusterMap";
 import { FirstSteps } from "./FirstSteps";
-import { otherTroubles } from "./others";
+import { otherTroubles, troublesOfTeam } from "./others";
 import { Troubles } from "./Troubles";
 
 const TROUBLED = { only_troubled: true, limit: 4 };
+const MAX_STACKS = 8;
 
 export function ClusterPage() {
-  const seesCluster = useRights().has("VIEWER");
+  const seesCluster = usePermissions().has("VIEWER");
   const services = useWatch("Lists/Services", TROUBLED);
   const nodes = useWatch("Lists/Nodes", seesCluster && TROUBLED);
   const managers = useWatch("Managers/Status", seesCluster && {});
   const status = useWatch("Why/ClusterStatus", seesCluster && { only_counts: true });
-  const canStart = useRights().has("OPERATOR") && status.response && !status.response.services;
-  const needed = seesCluster ? [services, nodes, managers, status] : [services];
+  const incidents = useWatch("Alerts/ListIncidents", !seesCluster && {});
+  const stacks = useStacks();
+  const canStart = usePermissions().has("OPERATOR") && status.response && !status.response.services;
+  const needed = seesCluster ? [services, nodes, managers, status] : [services, incidents, stacks];
   const isReady = needed.every(({ response, error }) => response ?? error);
   const error = needed.find((watched) => watched.error)?.error;
 
@@ -40,7 +44,15 @@ export function ClusterPage() {
   }, [isReady]);
 
   return (
-    <Page title="Cluster" actions={<NewServiceButton />}>
+    <Page
+      title="Cluster"
+      actions={
+        <>
+          <NewServiceButton isSecondary />
+          <DeployButton />
+        </>
+      }
+    >
       {isReady ? (
         <div class="stack" data-ready="cluster">
           <ErrorNote error={error} />
@@ -48,15 +60,13 @@ export function ClusterPage() {
             services={services.response}
             nodes={nodes.response}
             managers={managers.response}
-            others={otherTroubles(status.response)}
+            others={seesCluster ? otherTroubles(status.response) : troublesOfTeam(stacks.stacks, incidents.response?.incidents)}
             isComplete={!error}
           />
           {canStart && <FirstSteps />}
-          {seesCluster ? (
-            <Totals status={status.response} totals={nodes.response?.cluster} managers={managers.response} />
-          ) : (
-            <ServiceList title="Your services" />
-          )}
+          {seesCluster && <Totals status={status.response} totals={nodes.response?.cluster} managers={managers.response} />}
+          <Stacks stacks={stacks.stacks} />
+          {!seesCluster && <ServiceList title="Your services" />}
         </div>
       ) : (
         <Pending />
@@ -65,6 +75,15 @@ export function ClusterPage() {
       {isPainted && <ChangesAndUse />}
     </Page>
   );
+}
+
+function Stacks({ stacks }: { stacks: ListedStack[] }) {
+  const more = stacks.length - MAX_STACKS;
+  return stacks.length > 0 ? (
+    <Card title="Stacks" actions={more > 0 && <a href={pathTo("stacks")}>{counted(more, "more stack")}</a>}>
+      <StackList stacks={stacks.slice(0, MAX_STACKS)} />
+    </Card>
+  ) : null;
 }
 
 function Totals({ status, totals, managers }: { status?: ClusterStatusResponse; totals?: ClusterTotals; managers?: ManagersStatus }) {

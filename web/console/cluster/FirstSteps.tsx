@@ -1,12 +1,12 @@
 import { pathTo } from "../frame/route";
 import { Card } from "../parts/Layout";
 import { DEPLOY_PATH } from "../stacks/names";
-import { type Right, useRights } from "../users/permissions";
+import { type Permission, usePermissions } from "../users/permissions";
 
 /** What a cluster without services offers. */
 export function FirstSteps() {
-  const rights = useRights();
-  const steps: [Right, title: string, text: string, path: string][] = [
+  const permissions = usePermissions();
+  const steps: [Permission, title: string, text: string, path: string][] = [
     ["OPERATOR", "Deploy a compose file", "Paste it, and review the plan before anything changes.", pathTo("stacks", DEPLOY_PATH)],
     ["OPERATOR", "Run one service", "Start an image or a program from a form.", pathTo("services", "new")],
     ["ADMINISTRATOR", "Add machines", "Three managers tolerate the failure of one.", pathTo("nodes")],
@@ -16,7 +16,7 @@ export function FirstSteps() {
     <Card title="First steps">
       <div class="steps">
         {steps
-          .filter(([right]) => rights.has(right))
+          .filter(([permission]) => permissions.has(permission))
           .map(([, title, text, path]) => (
             <a key={title} href={path}>
               <b>{title}</b>

@@ -40,10 +40,8 @@ export function Troubles({ services, nodes, managers, others, isComplete }: Prop
       </p>
     ) : null;
   }
-  const isCritical =
-    illNodes.length > 0 ||
-    others.some(({ severity }) => severity === "CRITICAL") ||
-    services?.rows?.some((service) => toneOfService(service) === "bad");
+  const failing = services?.rows?.filter((service) => toneOfService(service) === "bad") ?? [];
+  const isCritical = failing.length > 0 || illNodes.length > 0 || others.some(({ severity }) => severity === "CRITICAL");
   return (
     <Card
       title="Needs attention"
@@ -63,6 +61,9 @@ export function Troubles({ services, nodes, managers, others, isComplete }: Prop
           <ManagersTrouble status={managers} />
         </div>
       )}
+      {failing.map((service) => (
+        <ServiceTrouble key={service.id} service={service} />
+      ))}
       {illNodes.map((node) => (
         <div key={node.id} class="trouble">
           <div>
@@ -72,22 +73,25 @@ export function Troubles({ services, nodes, managers, others, isComplete }: Prop
           <NodeTrouble node={node} />
         </div>
       ))}
-      {others.map(({ subject = "", page = "", summary }) => (
+      {others.map(({ subject = "", page = "", summary, severity }) => (
         <div key={`${page} ${subject}`} class="trouble">
           <div>
             <a href={`#/${page}`}>{subject}</a>
+            {severity === "CRITICAL" ? <State tone="bad">critical</State> : <State tone="warning">warning</State>}
           </div>
           <p>{summary}</p>
         </div>
       ))}
-      {services?.rows?.map((service) => (
-        <ServiceTrouble key={service.id} service={service} />
-      ))}
+      {services?.rows
+        ?.filter((service) => !failing.includes(service))
+        .map((service) => (
+          <ServiceTrouble key={service.id} service={service} />
+        ))}
     </Card>
   );
 }
 
-function ServiceTrouble({ service }: { service: ServiceRow }) {
+export function ServiceTrouble({ service }: { service: ServiceRow }) {
   return (
     <div class="trouble">
       <div>

@@ -41,6 +41,7 @@ function Sessions() {
       list={list}
       rows={list.response?.rows}
       keyOf={(session) => session.id}
+      guide="concepts/coordination"
       empty="There are no sessions."
       columns={[
         ["Session", (session) => <code>{session.id}</code>],

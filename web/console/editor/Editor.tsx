@@ -77,8 +77,10 @@ export function Editor({ initial, serviceId, onDeploy }: Props) {
         <Card title="Form">
           <SpecForm state={state} names={names} isUpdate={serviceId !== undefined} onType={onType} />
         </Card>
-        <FileView state={state} onType={onType} />
-        <LineView state={state} onType={onType} />
+        <div class="stack">
+          <FileView state={state} onType={onType} />
+          <LineView state={state} onType={onType} />
+        </div>
       </div>
       <div class="card deploy">
         <ErrorNote error={deploying.error} />
@@ -117,7 +119,7 @@ function FileView({ state: { shown, drafts }, onType }: ViewProps) {
   const actions = (
     <>
       <FileButton label="Load" onFile={(file) => loading.run(() => load(file))} />
-      <button onClick={() => saveFile(`${shown.spec.annotations?.name ?? "service"}.json`, text)}>Save</button>
+      <button onClick={() => saveFile(`${shown.spec.annotations?.name ?? "service"}.json`, text)}>Download</button>
     </>
   );
   return (

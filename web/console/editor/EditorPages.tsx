@@ -4,20 +4,21 @@ import { call } from "../api/client";
 import { fail } from "../api/errors";
 import { useWatch } from "../api/watch";
 import { announce } from "../frame/Announcement";
-import { goTo } from "../frame/route";
+import { goTo, pathTo } from "../frame/route";
 import { Page } from "../parts/Layout";
-import { Pending } from "../parts/State";
+import { Pending, State } from "../parts/State";
 import { changeService } from "../services/change";
 import { type Pinned, pinImage } from "../services/pin";
+import { DEPLOY_PATH, STACK_LABEL } from "../stacks/names";
 import { labelsOf } from "../text/pairs";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { Editor, serviceDrafts } from "./Editor";
 import { AUTOSCALE_LABEL, blankSpec, differences } from "./spec";
 
 const WARNING_MS = 20_000;
 
 export function NewServicePage() {
-  const initial = blankSpec(labelsOf(useRights().neededLabels("OPERATOR")));
+  const initial = blankSpec(labelsOf(usePermissions().neededLabels("OPERATOR")));
   async function create(edited: ServiceSpec) {
     const { spec, warning } = await pinImage(call, edited);
     goTo("services", (await call("Control/CreateService", { spec })).service?.id);
@@ -50,14 +51,21 @@ export function EditServicePage({ id }: { id: string }) {
         stored,
       ).join(", ");
       return changed
-        ? fail(`Someone changed ${changed} while you were editing. Save the file to keep your work, then reload the page.`)
+        ? fail(`Someone changed ${changed} while you were editing. Download the file to keep your work, then reload the page.`)
         : spec;
     });
     goTo("services", id);
     if (warning) announce(warning, WARNING_MS);
   }
+  const stack = stored.annotations?.labels?.[STACK_LABEL];
   return (
     <Page title={`Edit ${stored.annotations?.name ?? id}`}>
+      {stack && (
+        <p class="note warning">
+          <State tone="warning">This service belongs to the stack {stack}, whose next deployment undoes changes that you make here.</State>
+          <a href={pathTo("stacks", DEPLOY_PATH, stack)}>Edit the stack</a>
+        </p>
+      )}
       <Editor initial={stored} serviceId={id} onDeploy={update} />
     </Page>
   );

@@ -1,7 +1,7 @@
 import { useId, useMemo } from "preact/hooks";
 import { State } from "../parts/State";
 import { askForLogin } from "../secrets/RegistryLogins";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { variablesOf } from "./dotEnv";
 import type { EditorState } from "./editing";
 import type { Names } from "./names";
@@ -50,7 +50,7 @@ function Group({ title, settings, isBasic, ...props }: Props & { title: string; 
 
 function SettingField({ setting, state, names, isUpdate, onType }: Props & { setting: Setting }) {
   const id = useId();
-  const isAdministrator = useRights().has("ADMINISTRATOR");
+  const isAdministrator = usePermissions().has("ADMINISTRATOR");
   const draft = state.drafts[setting.flag];
   const { values, default_value: unset = "", choices } = fieldOf(state, setting);
   // A limit of 0 means no limit, and is shown as an empty field.

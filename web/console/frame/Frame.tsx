@@ -1,10 +1,10 @@
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
-import { useCell } from "../api/cell";
+import { Cell, useCell } from "../api/cell";
 import { messageOf } from "../api/errors";
 import { ClusterPage } from "../cluster/ClusterPage";
 import { Page } from "../parts/Layout";
 import { ErrorNote, Pending } from "../parts/State";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { Announcement } from "./Announcement";
 import { ConnectionNotes } from "./ConnectionNotes";
 import { Dialog } from "./Dialog";
@@ -13,18 +13,31 @@ import { Menu } from "./Menu";
 import { route } from "./route";
 import { SECTIONS } from "./sections";
 
-// "/" leads to the search field, as on many sites.
+const isSearching = new Cell(false);
+
+function openSearch(): void {
+  loadPages();
+  isSearching.set(true);
+}
+
+// As on many sites, "/" leads to the page's search field, and Ctrl+K to the search for everything. Shells and displays keep their keys.
 addEventListener("keydown", (event) => {
-  const search = document.querySelector<HTMLElement>("[type=search]");
-  if (event.key !== "/" || !search || document.activeElement?.matches("input, textarea, select, canvas")) return;
+  const focused = document.activeElement;
+  const isSlash = event.key === "/" && !focused?.matches("input, textarea, select, canvas, [contenteditable]");
+  const isControlK = event.key === "k" && (event.ctrlKey || event.metaKey) && !focused?.closest(".xterm, canvas");
+  if (!(isSlash || isControlK) || !document.querySelector(".frame")) return;
   event.preventDefault();
-  search.focus();
+  const field = isSlash ? document.querySelector<HTMLElement>("[type=search]") : null;
+  if (field) field.focus();
+  else openSearch();
 });
 
 export function Frame() {
   const [given = "", ...rest] = useCell(route);
   const path = given === "people" ? "users" : given; // the route of release 0.2.0
   const subject = `${path}/${rest[0] ?? ""}`;
+  const { SearchDialog } = useCell(pages);
+  const showsSearch = useCell(isSearching);
   const main = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
     // Keyboards and screen readers continue at the top of the new page.
@@ -33,11 +46,12 @@ export function Frame() {
   }, [subject]);
   return (
     <div class="frame">
-      <Menu current={path} />
+      <Menu current={path} onSearch={openSearch} />
       <main ref={main} tabIndex={-1}>
         <ConnectionNotes />
         <Content key={subject} path={path} rest={rest} />
         <Dialog />
+        {showsSearch && SearchDialog && <SearchDialog onClose={() => isSearching.set(false)} />}
         <Announcement />
       </main>
     </div>
@@ -45,10 +59,10 @@ export function Frame() {
 }
 
 function Content({ path, rest }: { path: string; rest: string[] }) {
-  const rights = useRights();
+  const permissions = usePermissions();
   const loaded = useCell(pages);
   useLayoutEffect(() => {
-    if (path || !rights.hasAnywhere("VIEWER")) loadPages();
+    if (path || !permissions.hasAnywhere("VIEWER")) loadPages();
   }, []);
   const error: unknown = useErrorBoundary()[0];
   const section = Object.values(SECTIONS)
@@ -66,7 +80,7 @@ function Content({ path, rest }: { path: string; rest: string[] }) {
         <p>There is no page at this address. Choose one from the menu.</p>
       </Page>
     );
-  if (!section.isFor(rights))
+  if (!section.isFor(permissions))
     return (
       <Page title={section.title}>
         <p>You do not have permission to view this page. An administrator can grant you a role.</p>

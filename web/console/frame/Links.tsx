@@ -1,4 +1,4 @@
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { NOTHING } from "../text/format";
 import { pathTo } from "./route";
 
@@ -18,5 +18,5 @@ export function StackLink({ name }: Named) {
 
 export function NodeLink({ id, name }: Named) {
   const text = name ?? id ?? NOTHING;
-  return useRights().has("VIEWER") && id ? <a href={pathTo("nodes", id)}>{text}</a> : <>{text}</>;
+  return usePermissions().has("VIEWER") && id ? <a href={pathTo("nodes", id)}>{text}</a> : <>{text}</>;
 }

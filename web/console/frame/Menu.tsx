@@ -3,10 +3,10 @@ import { useCell } from "../api/cell";
 import { call, connection, endSession } from "../api/client";
 import { useWatch } from "../api/watch";
 import { counted } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { Brand } from "./Brand";
 import { goTo, pathTo } from "./route";
-import { SECTIONS } from "./sections";
+import { SECTIONS, useSections } from "./sections";
 
 const UNCONFIRMED = "You are logged out in this browser, but no manager confirmed it. You can end the session on the Account page.";
 
@@ -19,10 +19,11 @@ async function logOut(): Promise<void> {
   goTo(); // the next user may have no permission for this page
 }
 
-export function Menu({ current }: { current: string }) {
-  const rights = useRights();
+export function Menu({ current, onSearch }: { current: string; onSearch: () => void }) {
+  const permissions = usePermissions();
+  const { shown } = useSections();
   const { hello } = useCell(connection.state);
-  const incidents = useWatch("Alerts/ListIncidents", rights.hasAnywhere("VIEWER") && {}).response?.incidents;
+  const incidents = useWatch("Alerts/ListIncidents", permissions.hasAnywhere("VIEWER") && {}).response?.incidents;
   const [isOpen, setOpen] = useState(false); // only narrow screens close it
   return (
     <header class={isOpen ? "menu open" : "menu"}>
@@ -38,9 +39,12 @@ export function Menu({ current }: { current: string }) {
           Menu
         </button>
       </div>
+      <button class="open-search" aria-label="Search" aria-keyshortcuts="Control+K Meta+K" onClick={onSearch}>
+        Search <small>Ctrl K</small>
+      </button>
       <nav aria-label="Pages" onClick={() => setOpen(false)}>
         {Object.entries(SECTIONS).map(([heading, group]) => {
-          const allowed = group.filter((section) => section.isFor(rights));
+          const allowed = group.filter((section) => shown.includes(section) || (section.path === current && section.isFor(permissions)));
           return (
             <div key={heading}>
               {heading && allowed.length > 0 && <small>{heading}</small>}

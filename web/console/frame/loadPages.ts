@@ -1,6 +1,6 @@
 import { Cell } from "../api/cell";
 
-export const pages = new Cell<{ PAGES?: typeof import("./pages").PAGES; error?: string }>({});
+export const pages = new Cell<Partial<typeof import("./pages")> & { error?: string }>({});
 
 /** Loads all pages but the first. That happens early, because the manager that served this one may fail. */
 export function loadPages(): void {

@@ -3,6 +3,8 @@ import { AlertsPage } from "../alerts/AlertsPage";
 import { CoordinationPage } from "../coordination/CoordinationPage";
 import { DataPlanePage } from "../dataplane/DataPlanePage";
 import { EditServicePage, NewServicePage } from "../editor/EditorPages";
+import { GuidesPage } from "../guides/GuidesPage";
+import { ImagesPage } from "../images/ImagesPage";
 import { NetworkPage } from "../networks/NetworkPage";
 import { NetworksPage } from "../networks/NetworksPage";
 import { ManagersPage } from "../nodes/ManagersPage";
@@ -29,6 +31,8 @@ import { TokensPage } from "../users/TokensPage";
 import { UsersPage } from "../users/UsersPage";
 import { VolumesPage } from "../volumes/VolumesPage";
 
+export { SearchDialog } from "../search/SearchDialog";
+
 function servicePage(id?: string, tab?: string, taskId?: string) {
   if (!id) return <ServicesPage />;
   if (id === "new") return <NewServicePage />;
@@ -45,6 +49,7 @@ export const PAGES: Record<string, (...rest: (string | undefined)[]) => Componen
   alerts: () => <AlertsPage />,
   services: servicePage,
   stacks: stackPage,
+  images: () => <ImagesPage />,
   pipelines: () => <PipelinesPage />,
   frameworks: (id, taskId) => (id ? <FrameworkPage id={id} taskId={taskId} /> : <FrameworksPage />),
   nodes: (id) => (id ? <NodePage id={id} /> : <NodesPage />),
@@ -62,4 +67,5 @@ export const PAGES: Record<string, (...rest: (string | undefined)[]) => Componen
   tokens: () => <TokensPage />,
   audit: () => <AuditPage />,
   account: () => <AccountPage />,
+  guides: (part, name, anchor) => <GuidesPage guide={part && name && `${part}/${name}`} anchor={anchor} />,
 };

@@ -1,10 +1,12 @@
-import { type Rights } from "../users/permissions";
+import type { EnabledSubsystems } from "@contracts";
+import { useWatch } from "../api/watch";
+import { type Permissions, usePermissions } from "../users/permissions";
 
 /** The icon is an SVG path on a grid of 24. */
-const section = (path: string, title: string, isFor: (rights: Rights) => boolean, icon: string) => ({ path, title, isFor, icon });
+const section = (path: string, title: string, isFor: (permissions: Permissions) => boolean, icon: string) => ({ path, title, isFor, icon });
 
-const viewers = (rights: Rights) => rights.hasAnywhere("VIEWER");
-const clusterViewers = (rights: Rights) => rights.has("VIEWER");
+const viewers = (permissions: Permissions) => permissions.hasAnywhere("VIEWER");
+const clusterViewers = (permissions: Permissions) => permissions.has("VIEWER");
 
 /** The sections, by the headings of the menu. */
 export const SECTIONS = {
@@ -13,8 +15,9 @@ export const SECTIONS = {
     section("alerts", "Alerts", viewers, "M4 17h16l-2-3v-4a6 6 0 0 0-12 0v4zm6 4h4"),
   ],
   Workloads: [
-    section("services", "Services", viewers, "m12 3 8 4v10l-8 4-8-4V7zM4 7l8 4 8-4m-8 4v10"),
     section("stacks", "Stacks", viewers, "m12 3 9 4.5-9 4.5-9-4.5zM3 12l9 4.5 9-4.5M3 16.5l9 4.5 9-4.5"),
+    section("services", "Services", viewers, "m12 3 8 4v10l-8 4-8-4V7zM4 7l8 4 8-4m-8 4v10"),
+    section("images", "Images", viewers, "M3 7h18v12H3zm3-3h12M8 11v4m4-4v4m4-4v4"),
     section("pipelines", "Pipelines", viewers, "M3 4h18l-7 8v7l-4 2v-9z"),
     section("frameworks", "Frameworks", clusterViewers, "M9 3h6v5H9zM3 16h6v5H3zm12 0h6v5h-6zm-3-8v4m-6 4v-4h12v4"),
   ],
@@ -39,11 +42,34 @@ export const SECTIONS = {
     section(
       "users",
       "Users",
-      (rights) => rights.hasAnywhere("ADMINISTRATOR"),
+      (permissions) => permissions.hasAnywhere("ADMINISTRATOR"),
       "M9 4a3 3 0 1 0 0 7 3 3 0 0 0 0-7M3 20c0-7 12-7 12 0m1-16c4 1 4 6 0 7m2 4q3 1 3 5",
     ),
     section("tokens", "Tokens", viewers, "M11 13a4 4 0 1 0-6 6 4 4 0 0 0 6-6l9-9m-4 4 3 3"),
-    section("audit", "Audit log", (rights) => rights.has("ADMINISTRATOR"), "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18m0 4v5l3 3"),
+    section("audit", "Audit log", (permissions) => permissions.has("ADMINISTRATOR"), "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18m0 4v5l3 3"),
     section("account", "Account", () => true, "M12 3a4 4 0 1 0 0 8 4 4 0 0 0 0-8M4 21c0-8 16-8 16 0"),
   ],
+  Help: [section("guides", "Guides", () => true, "M12 6c-3-2-6-2-9-1v14c3-1 6-1 9 1 3-2 6-2 9-1V5c-3-1-6-1-9 1v14")],
 };
+
+const SUBSYSTEMS: Record<string, keyof EnabledSubsystems | undefined> = {
+  pipelines: "streams",
+  streams: "streams",
+  coordination: "coordination",
+  frameworks: "offers",
+  dataplane: "data_plane",
+};
+
+/** The sections that the user may open, and those of them whose subsystem is on. A leader of 0.3.0 does not tell, so all are shown. */
+export function useSections() {
+  const permissions = usePermissions();
+  const { response, code } = useWatch("Lists/Subsystems", viewers(permissions) && {});
+  const allowed = Object.values(SECTIONS)
+    .flat()
+    .filter(({ isFor }) => isFor(permissions));
+  const shown = allowed.filter(({ path }) => {
+    const subsystem = SUBSYSTEMS[path];
+    return !subsystem || code !== undefined || response?.[subsystem];
+  });
+  return { allowed, shown };
+}

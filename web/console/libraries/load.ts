@@ -6,6 +6,8 @@ import { messageOf } from "../api/errors";
 export interface Libraries {
   archive: typeof import("./archive");
   chart: typeof import("./chart");
+  editor: typeof import("./editor");
+  guides: typeof import("./guides");
   screen: typeof import("./screen");
   terminal: typeof import("./terminal");
 }

@@ -71,7 +71,7 @@ export function LogView({ name, selector, tasks, followed, removedOfStack, child
       {controls}
       <Search label="Search logs" value={search} onChange={setSearch} />
       <button onClick={() => setPaused(!isPaused)}>{isPaused ? "Follow" : "Pause"}</button>
-      <button onClick={save}>Save</button>
+      <button onClick={save}>Download</button>
     </>
   );
   return (

@@ -9,21 +9,21 @@ import { List, useList } from "../parts/List";
 import { Detailed } from "../parts/Table";
 import { UsedByList } from "../services/UsedByList";
 import { pairsOf } from "../text/pairs";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 
 const TRAITS = ["ingress", "internal", "attachable"] as const;
 
 export const traitsOf = (network: NetworkRow) => TRAITS.filter((trait) => network[trait]).join(", ");
 
 export function NetworksPage() {
-  const rights = useRights();
+  const permissions = usePermissions();
   const list = useList("Lists/Networks", {});
   return (
     <Page
       title="Networks"
       actions={
-        rights.hasAnywhere("OPERATOR") && (
-          <button class="primary" onClick={() => create(rights.neededLabels("OPERATOR"))}>
+        permissions.hasAnywhere("OPERATOR") && (
+          <button class="primary" onClick={() => create(permissions.neededLabels("OPERATOR"))}>
             New network
           </button>
         )
@@ -34,6 +34,7 @@ export function NetworksPage() {
         list={list}
         rows={list.response?.rows}
         keyOf={(network) => network.id}
+        guide="concepts/networks"
         empty="There are no networks yet."
         columns={[
           [
@@ -51,7 +52,7 @@ export function NetworksPage() {
           [
             "Actions",
             (network) =>
-              rights.has("OPERATOR", network.labels) &&
+              permissions.has("OPERATOR", network.labels) &&
               !network.labels?.["com.docker.swarm.predefined"] && (
                 <button class="destructive" onClick={() => remove(network)}>
                   Remove

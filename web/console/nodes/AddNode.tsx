@@ -35,7 +35,15 @@ export function AddNode() {
           <Fragment key={role}>
             <p>On a machine that has Skep, this joins as a {role}.</p>
             <Command
-              line={joinWords(["swarmd", "--join-addr", address ?? "MANAGER", "--join-token", cluster.root_ca?.join_tokens?.[role] ?? ""])}
+              line={joinWords([
+                "sudo",
+                "swarmd",
+                "install",
+                "--join-addr",
+                address ?? "MANAGER",
+                "--join-token",
+                cluster.root_ca?.join_tokens?.[role] ?? "",
+              ])}
             />
           </Fragment>
         ))}

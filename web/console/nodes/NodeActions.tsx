@@ -7,7 +7,7 @@ import { swarmctl } from "../parts/Command";
 import { LabelsField } from "../parts/Form";
 import { counted } from "../text/format";
 import { pairsOf } from "../text/pairs";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { changeNode } from "./change";
 import { DrainPreview } from "./NodeLoss";
 
@@ -27,7 +27,7 @@ const CHANGES = {
 } as const;
 
 export function NodeActions({ node }: { node: NodeRow }) {
-  const rights = useRights();
+  const permissions = usePermissions();
   const button = (verb: keyof typeof CHANGES) => (
     <button key={verb} onClick={() => confirm(node, verb)}>
       {verb}
@@ -38,8 +38,8 @@ export function NodeActions({ node }: { node: NodeRow }) {
   );
   return (
     <>
-      {rights.has("OPERATOR") && others.map(button)}
-      {rights.has("ADMINISTRATOR") && (
+      {permissions.has("OPERATOR") && others.map(button)}
+      {permissions.has("ADMINISTRATOR") && (
         <>
           <button onClick={() => editLabels(node)}>Edit labels</button>
           {button(node.role === "MANAGER" ? "Demote" : "Promote")}

@@ -6,7 +6,7 @@ import { count, words } from "../text/format";
 import { pairsOf } from "../text/pairs";
 import { useUsage } from "../usage/current";
 import { Meter } from "../usage/Meter";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { AddNode } from "./AddNode";
 import { SpareCapacity } from "./NodeLoss";
 import { NodeState } from "./NodeState";
@@ -55,7 +55,7 @@ export function NodesPage() {
         ]}
       />
       <SpareCapacity />
-      {useRights().has("ADMINISTRATOR") && <AddNode />}
+      {usePermissions().has("ADMINISTRATOR") && <AddNode />}
     </Page>
   );
 }

@@ -36,7 +36,7 @@ interface ListProps<T> extends TableProps<T> {
   hasSearch?: boolean;
 }
 
-export function List<T>({ title, list, actions, hasSearch = true, empty, ...table }: ListProps<T>) {
+export function List<T>({ title, list, actions, hasSearch = true, empty, guide, ...table }: ListProps<T>) {
   const search = hasSearch && <Search label={`Search in ${title}`} value={list.search} onChange={list.find} />;
   return (
     <Card
@@ -50,7 +50,12 @@ export function List<T>({ title, list, actions, hasSearch = true, empty, ...tabl
     >
       <ErrorNote error={list.error} />
       {list.response ? (
-        <Table {...table} order={list} empty={list.search ? "Nothing matches the search." : empty} />
+        <Table
+          {...table}
+          order={list}
+          empty={list.search ? "Nothing matches the search." : empty}
+          guide={list.search ? undefined : guide}
+        />
       ) : (
         !list.error && <Pending />
       )}

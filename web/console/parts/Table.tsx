@@ -15,6 +15,8 @@ export interface TableProps<T> {
   columns: Column<T>[];
   keyOf: (row: T) => string | number | undefined;
   empty: string;
+  /** The guide that an empty table links to, such as concepts/stacks. */
+  guide?: string;
   order?: Order;
   /** Puts a heading before each run of rows with the same group. */
   groupOf?: (row: T) => string;
@@ -26,8 +28,13 @@ interface Order {
   setSort: (sort: string) => void;
 }
 
-export function Table<T>({ rows = [], columns, keyOf, empty, order, groupOf }: TableProps<T>) {
-  if (rows.length === 0) return <p class="empty">{empty}</p>;
+export function Table<T>({ rows = [], columns, keyOf, empty, guide, order, groupOf }: TableProps<T>) {
+  if (rows.length === 0)
+    return (
+      <p class="empty">
+        {empty} {guide && <a href={`#/guides/${guide}`}>Read the guide</a>}
+      </p>
+    );
   const groups = groupOf && rows.map(groupOf);
   return (
     <div class="table" tabIndex={0}>
@@ -72,7 +79,9 @@ function Header<T>({ column: [title, , look, name], order }: { column: Column<T>
       </th>
     );
   const direction = order.sort === name ? "ascending" : order.sort === `-${name}` ? "descending" : undefined;
-  const next = direction ? { ascending: `-${name}`, descending: "" }[direction] : name;
+  // Numbers start with the largest.
+  const cycle = look?.includes("number") ? [`-${name}`, name, ""] : [name, `-${name}`, ""];
+  const next = cycle[direction ? cycle.indexOf(order.sort) + 1 : 0] ?? "";
   return (
     <th scope="col" class={look} aria-sort={direction}>
       <button class="link" onClick={() => order.setSort(next)}>

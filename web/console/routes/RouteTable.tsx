@@ -5,7 +5,7 @@ import { Card } from "../parts/Layout";
 import { ErrorNote, State } from "../parts/State";
 import { type Column, Detailed, Table } from "../parts/Table";
 import { useNow } from "../parts/Time";
-import { count, rounded, visible } from "../text/format";
+import { count, NOTHING, rounded, visible } from "../text/format";
 import { ANY_HOST, certificateText, latency, nameOf, siteOf } from "./text";
 
 const SERVICE: Column<RouteRow> = ["Service", (row) => <a href={pathTo("services", row.service_id)}>{row.service_name}</a>];
@@ -17,6 +17,7 @@ export function RouteTable({ rows, withService = true }: { rows?: RouteRow[]; wi
       rows={rows}
       keyOf={(row) => [row.service_id, row.route?.name].join("/")}
       empty="There are no routes. To add one, edit a service and enter HOST:PORT under Routes."
+      guide="concepts/routing"
       columns={[
         [
           "Route",
@@ -44,6 +45,24 @@ export function Problem({ problem, otherwise }: { problem?: string; otherwise: s
     <Detailed detail={problem && visible(problem)}>
       {problem ? <State tone="bad">problem</State> : <State tone="good">{otherwise}</State>}
     </Detailed>
+  );
+}
+
+const MAX_SITES = 3;
+
+/** Links to the sites of some routes. */
+export function Sites({ routes }: { routes: RouteRow[] }) {
+  const sites = [...new Set(routes.flatMap((row) => siteOf(row) ?? []))];
+  return (
+    <span class="chips">
+      {sites.slice(0, MAX_SITES).map((site) => (
+        <a key={site} href={site} target="_blank" rel="noreferrer">
+          {visible(site.replace(/\/$/, ""))}
+        </a>
+      ))}
+      {sites.length > MAX_SITES && <small>and {count(sites.length - MAX_SITES)} more</small>}
+      {sites.length === 0 && NOTHING}
+    </span>
   );
 }
 

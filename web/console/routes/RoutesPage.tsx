@@ -3,6 +3,7 @@ import { Command } from "../parts/Command";
 import { Card, Page } from "../parts/Layout";
 import { ErrorNote, Pending, State } from "../parts/State";
 import { counted } from "../text/format";
+import { AcmeSettings } from "./AcmeSettings";
 import { RouteTable } from "./RouteTable";
 
 export function RoutesPage() {
@@ -16,6 +17,7 @@ export function RoutesPage() {
         {response ? <ErrorNote error={error} /> : <Pending error={error} />}
         {response && <RouteTable rows={response.routes} />}
       </Card>
+      <AcmeSettings />
       <Command line="swarmctl route ls" />
     </Page>
   );

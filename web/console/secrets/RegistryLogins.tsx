@@ -48,6 +48,7 @@ export function RegistryLogins() {
       actions={<button onClick={askForLogin}>Add a login</button>}
       rows={logins.response?.logins}
       keyOf={(login) => login.registry}
+      guide="concepts/images"
       empty="The cluster has no logins for private registries."
       columns={[
         ["Registry", (login) => login.registry],

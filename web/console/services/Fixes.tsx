@@ -7,7 +7,7 @@ import { askToLabel } from "../nodes/change";
 import { Diff } from "../parts/Diff";
 import { State } from "../parts/State";
 import { counted, numberOf } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 
 const BRIEF_FIXES = 2;
 
@@ -44,13 +44,13 @@ function labelOf(fix: Fix): string | undefined {
 
 /** A button for each change that would unblock the service. Dropping a constraint is never the recommended one. */
 export function Fixes({ service, isBrief }: { service: ServiceRow; isBrief?: boolean }) {
-  const rights = useRights();
+  const permissions = usePermissions();
   const { response } = useWatch(
     "Why/Fixes",
-    service.state !== "STARTING" && rights.has("OPERATOR", service.labels) && { service_id: service.id },
+    service.state !== "STARTING" && permissions.has("OPERATOR", service.labels) && { service_id: service.id },
   );
-  const fixes = response?.fixes?.filter((fix) => fix.update_service ?? rights.has("OPERATOR")) ?? [];
-  const label = rights.has("ADMINISTRATOR") && fixes.map(labelOf).find(Boolean);
+  const fixes = response?.fixes?.filter((fix) => fix.update_service ?? permissions.has("OPERATOR")) ?? [];
+  const label = permissions.has("ADMINISTRATOR") && fixes.map(labelOf).find(Boolean);
   return (
     <div class="fixes">
       {label && (

@@ -9,13 +9,13 @@ import { ErrorNote, State, type Tone } from "../parts/State";
 import { Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
 import { words } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { previewFix } from "./Fixes";
 
 const TONES: Record<Revision_State, Tone> = { UNVERIFIED: "idle", HEALTHY: "good", FAILED: "bad" };
 
 export function Revisions({ service }: { service: ServiceRow }) {
-  const canChange = useRights().has("OPERATOR", service.labels);
+  const canChange = usePermissions().has("OPERATOR", service.labels);
   const watched = useWatch("Rollouts/ListRevisions", { service_id: service.id, with_values: canChange });
   const revisions = watched.response?.revisions ?? [];
   const action = useAction();

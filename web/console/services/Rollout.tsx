@@ -8,7 +8,7 @@ import { Card } from "../parts/Layout";
 import { State } from "../parts/State";
 import { stateOfTask, toneOfTask } from "../tasks/TaskList";
 import { numberOf, outOf } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { rollBack } from "./ServiceActions";
 
 const MAX_TASKS = 200;
@@ -18,7 +18,7 @@ export function Rollout({ service, stored }: { service: ServiceRow; stored: Serv
   const { rows = [], total = 0 } =
     useWatch("Lists/Tasks", { service_id: service.id, without_ended: true, limit: MAX_TASKS }).response ?? {};
   const canary = rows.find((task) => task.canary);
-  const canDecide = useRights().has("OPERATOR", service.labels) && stored.update_status?.state === "PAUSED";
+  const canDecide = usePermissions().has("OPERATOR", service.labels) && stored.update_status?.state === "PAUSED";
   const revisions = [...new Set(rows.map((task) => task.revision))].sort((a, b) => numberOf(b) - numberOf(a));
   const actions = canary && canDecide && (
     <>

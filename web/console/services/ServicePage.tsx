@@ -19,7 +19,7 @@ import { TaskChoice } from "../tasks/TaskChoice";
 import { TaskList } from "../tasks/TaskList";
 import { pairsOf } from "../text/pairs";
 import { ChangesAndUse } from "../usage/ChangesAndUse";
-import { type Right, useRights } from "../users/permissions";
+import { type Permission, usePermissions } from "../users/permissions";
 import { Revisions } from "./Revisions";
 import { Rollout } from "./Rollout";
 import { Runs } from "./Runs";
@@ -35,18 +35,18 @@ interface Shown {
   taskId?: string;
 }
 
-const TABS: { title: string; right: Right; View: (shown: Shown) => ComponentChildren }[] = [
-  { title: "Overview", right: "VIEWER", View: Overview },
-  { title: "Logs", right: "VIEWER", View: Logs },
-  { title: "Revisions", right: "VIEWER", View: Revisions },
-  { title: "Shell", right: "shell", View: (shown) => <TaskChoice title="Shell" View={Shell} {...shown} /> },
-  { title: "Files", right: "shell", View: (shown) => <TaskChoice title="Files" View={FileBrowser} {...shown} /> },
-  { title: "GUI", right: "screens", View: (shown) => <TaskChoice title="GUI" View={Screen} {...shown} /> },
-  { title: "Spec", right: "VIEWER", View: Spec },
+const TABS: { title: string; permission: Permission; View: (shown: Shown) => ComponentChildren }[] = [
+  { title: "Overview", permission: "VIEWER", View: Overview },
+  { title: "Logs", permission: "VIEWER", View: Logs },
+  { title: "Revisions", permission: "VIEWER", View: Revisions },
+  { title: "Shell", permission: "shell", View: (shown) => <TaskChoice title="Shell" View={Shell} {...shown} /> },
+  { title: "Files", permission: "shell", View: (shown) => <TaskChoice title="Files" View={FileBrowser} {...shown} /> },
+  { title: "GUI", permission: "screens", View: (shown) => <TaskChoice title="GUI" View={Screen} {...shown} /> },
+  { title: "Spec", permission: "VIEWER", View: Spec },
 ];
 
 export function ServicePage({ id, tab = "overview", taskId }: { id: string; tab?: string; taskId?: string }) {
-  const rights = useRights();
+  const permissions = usePermissions();
   const rows = useWatch("Lists/Services", { service_id: id });
   const whole = useWatch("Control/GetService", { service_id: id });
   const service = rows.response?.rows?.[0];
@@ -58,13 +58,15 @@ export function ServicePage({ id, tab = "overview", taskId }: { id: string; tab?
       </Page>
     );
 
-  const tabs = TABS.filter(({ title, right }) => rights.has(right, service.labels) && (title !== "GUI" || service.labels?.[GUI_LABEL]));
+  const tabs = TABS.filter(
+    ({ title, permission }) => permissions.has(permission, service.labels) && (title !== "GUI" || service.labels?.[GUI_LABEL]),
+  );
   const Current = tabs.find(({ title }) => title.toLowerCase() === tab)?.View ?? Overview;
   return (
     <Page
       title={service.name ?? id}
       state={<ServiceState service={service} />}
-      actions={rights.has("OPERATOR", service.labels) && <ServiceActions service={stored} isScheduled={!!service.schedule} />}
+      actions={permissions.has("OPERATOR", service.labels) && <ServiceActions service={stored} isScheduled={!!service.schedule} />}
     >
       <nav class="tabs" aria-label="Service">
         {tabs.map(({ title, View }) => (

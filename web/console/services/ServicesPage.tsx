@@ -1,4 +1,5 @@
 import type { ServiceRow } from "@contracts";
+import { useWatch } from "../api/watch";
 import { ServiceLink } from "../frame/Links";
 import { useQuery } from "../frame/query";
 import { pathTo } from "../frame/route";
@@ -8,11 +9,12 @@ import { Chips, Page } from "../parts/Layout";
 import { List, useList } from "../parts/List";
 import { type Column, Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
+import { Sites } from "../routes/RouteTable";
 import { STACK_LABEL } from "../stacks/names";
 import { count } from "../text/format";
 import { pairsOf } from "../text/pairs";
 import { useUsageColumns } from "../usage/current";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { useSelection } from "./selection";
 import { Ports, ServiceState, taskCount } from "./ServiceState";
 
@@ -51,9 +53,9 @@ export function ServicesPage() {
   );
 }
 
-export function NewServiceButton() {
-  return useRights().hasAnywhere("OPERATOR") ? (
-    <a class="button primary" href={pathTo("services", "new")}>
+export function NewServiceButton({ isSecondary }: { isSecondary?: boolean }) {
+  return usePermissions().hasAnywhere("OPERATOR") ? (
+    <a class={isSecondary ? "button" : "button primary"} href={pathTo("services", "new")}>
       New service
     </a>
   ) : null;
@@ -65,6 +67,7 @@ export function ServiceList({ title }: { title: string }) {
   const list = useList("Lists/Services", { only_troubled: shown === "troubled", by_stack: group === "stack" || undefined });
   const selection = useSelection(list.response?.rows);
   const usage = useUsageColumns("SERVICE", list.response?.rows);
+  const routes = useWatch("HttpRoutes/List", {}).response?.routes ?? [];
   return (
     <List
       title={title}
@@ -98,11 +101,13 @@ export function ServiceList({ title }: { title: string }) {
       empty={
         shown ? "All services have converged." : "There are no services yet. A service keeps containers or processes running on the nodes."
       }
+      guide={shown ? undefined : "concepts/services"}
       columns={[
         ...selection.columns,
         ...SERVICE_COLUMNS,
         ["Failures", (service) => count(service.failures), "extra number", "failures"],
         ...usage,
+        ["URLs", ({ id }) => <Sites routes={routes.filter((route) => route.service_id === id)} />, "extra"],
         ["Ports", (service) => <Ports service={service} />, "extra"],
         ["Labels", (service) => <Chips of={pairsOf(service.labels).filter((pair) => !TECHNICAL_LABELS.test(pair))} />, "extra"],
         ["Modified", (service) => <Ago time={service.updated_at} />, "extra", "updated"],

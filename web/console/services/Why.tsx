@@ -9,7 +9,7 @@ import { ErrorNote, type Tone } from "../parts/State";
 import { Table } from "../parts/Table";
 import { Ago, clockTime } from "../parts/Time";
 import { count } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { SECTION_FOR, TABS_FOR, withoutCommands } from "./advice";
 import { Fixes } from "./Fixes";
 import { toneOfService } from "./ServiceState";
@@ -69,11 +69,11 @@ export function ServiceIncident({ service, isBrief }: { service: ServiceRow; isB
 }
 
 function Advice({ service, reason: { kind = "NONE", mend } }: { service: ServiceRow; reason: Reason }) {
-  const rights = useRights();
+  const permissions = usePermissions();
   const section = Object.values(SECTIONS)
     .flat()
-    .find(({ path, isFor }) => path === SECTION_FOR[kind] && isFor(rights));
-  const tabs = TABS_FOR[kind]?.filter(([, tab]) => tab !== "edit" || rights.has("OPERATOR", service.labels));
+    .find(({ path, isFor }) => path === SECTION_FOR[kind] && isFor(permissions));
+  const tabs = TABS_FOR[kind]?.filter(([, tab]) => tab !== "edit" || permissions.has("OPERATOR", service.labels));
   const text = withoutCommands(mend);
   return (
     <div class="advice">

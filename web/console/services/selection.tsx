@@ -6,16 +6,16 @@ import { ask } from "../frame/Dialog";
 import { Chips } from "../parts/Layout";
 import { type Column } from "../parts/Table";
 import { counted } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { restartService } from "./change";
 
 /** Check boxes for the services of a list, and the buttons for those that are checked and in view. */
 export function useSelection(rows: ServiceRow[] = []): { columns: Column<ServiceRow>[]; actions: ComponentChildren } {
-  const rights = useRights();
+  const permissions = usePermissions();
   const [ids, setIds] = useState<ServiceRow["id"][]>([]);
   const chosen = rows.filter(({ id }) => ids.includes(id));
   const box = ({ id, name = "", labels }: ServiceRow) =>
-    rights.has("OPERATOR", labels) && (
+    permissions.has("OPERATOR", labels) && (
       <input
         type="checkbox"
         aria-label={`Select ${name}`}
@@ -45,7 +45,7 @@ export function useSelection(rows: ServiceRow[] = []): { columns: Column<Service
   const remove = () =>
     confirm("Remove", "Their tasks stop, and their specs and logs are lost.", (id) => call("Control/RemoveService", { service_id: id }));
   return {
-    columns: rights.hasAnywhere("OPERATOR") ? [["Select", box, "pick"]] : [],
+    columns: permissions.hasAnywhere("OPERATOR") ? [["Select", box, "pick"]] : [],
     actions: chosen.length > 0 && (
       <>
         <button onClick={restart}>Restart {chosen.length}</button>

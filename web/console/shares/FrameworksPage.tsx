@@ -13,7 +13,7 @@ import { Pending, State } from "../parts/State";
 import { Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
 import { amounts, count, outOf, words } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 
 const MAX_TASKS = 200;
 
@@ -30,6 +30,7 @@ export function FrameworksPage() {
         of={frameworks}
         rows={frameworks.response?.frameworks}
         keyOf={(framework) => framework.id}
+        guide="concepts/offers"
         empty="No framework has subscribed. A framework is a Mesos scheduler that launches its own tasks."
         columns={[
           ["Name", ({ id, name }) => <a href={pathTo("frameworks", id)}>{name ?? id}</a>],
@@ -46,7 +47,7 @@ export function FrameworksPage() {
 }
 
 export function FrameworkPage({ id, taskId }: { id: string; taskId?: string }) {
-  const canChange = useRights().has("OPERATOR");
+  const canChange = usePermissions().has("OPERATOR");
   const [search, setSearch] = useQuery("tasks.search");
   const watched = useWatch("Frameworks/Inspect", { framework: id });
   const framework = watched.response;

@@ -9,7 +9,7 @@ import { Check, Entries, Field } from "../parts/Form";
 import { Page } from "../parts/Layout";
 import { TableCard } from "../parts/List";
 import { amounts, NANO, numberOf, rounded } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 
 const GIB = 1024 ** 3;
 
@@ -22,7 +22,7 @@ const AMOUNTS = [
 
 export function SharesPage() {
   const shares = useWatch("Shares/List", {});
-  const canChange = useRights().has("OPERATOR");
+  const canChange = usePermissions().has("OPERATOR");
   return (
     <Page
       title="Shares"
@@ -39,6 +39,7 @@ export function SharesPage() {
         of={shares}
         rows={shares.response?.roles?.map((role) => ({ ...role, ...role.setting }))}
         keyOf={(share) => share.name}
+        guide="concepts/shares"
         empty="There are no shares. A share gives a team's services, which have the label skep.role, a weight, a guarantee and a limit."
         columns={[
           [

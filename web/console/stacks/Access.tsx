@@ -6,11 +6,11 @@ import { Field } from "../parts/Form";
 import { Card } from "../parts/Layout";
 import { Table } from "../parts/Table";
 import { visible } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 
 /** The stack's owner and grants. A leader of an earlier release has neither. */
 export function Access({ name }: { name: string }) {
-  const canGrant = useRights().has("ADMINISTRATOR");
+  const canGrant = usePermissions().has("ADMINISTRATOR");
   const access = useWatch("Stacks/GetAccess", { name }).response;
   if (!access || !(canGrant || access.owner || access.grants)) return null;
   return (
@@ -23,6 +23,7 @@ export function Access({ name }: { name: string }) {
       <Table
         rows={access.grants}
         keyOf={(granted) => granted}
+        guide="operating/stack-access"
         empty="It has no grants. A refused deployment names those that it needs."
         columns={[
           ["Grant", (granted) => <code>{visible(granted)}</code>, "wide"],

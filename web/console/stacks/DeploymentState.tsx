@@ -1,8 +1,14 @@
-import type { Deployment, Deployment_State, DeploymentStep, DeploymentStep_State, PlannedObject_Action, ServiceRow } from "@contracts";
+import type {
+  Deployment,
+  Deployment_State,
+  DeploymentStep,
+  DeploymentStep_State,
+  PlannedObject_Action,
+  RouteRow,
+  StackRow,
+} from "@contracts";
 import { State, type Tone } from "../parts/State";
-import { toneOfService } from "../services/ServiceState";
-import { numberOf } from "../text/format";
-import { isStopped } from "./names";
+import { healthOf } from "./health";
 
 const DEPLOYMENTS: Record<Deployment_State, [Tone, string]> = {
   RUNNING: ["busy", "deploying"],
@@ -34,15 +40,10 @@ export function DeploymentState({ deployment: { state = "RUNNING" } }: { deploym
   return <State tone={tone}>{text}</State>;
 }
 
-/** A deployment that has succeeded says nothing about the present. */
-export function StackState({ services, deployment }: { services: ServiceRow[]; deployment?: Deployment }) {
-  if (services.some(isStopped) && deployment?.state !== "RUNNING") {
-    return <State tone="idle">{services.some((service) => numberOf(service.running_tasks) > 0) ? "partly stopped" : "stopped"}</State>;
-  }
-  const tones = services.map(toneOfService);
-  const worst = (["bad", "warning"] as const).find((tone) => tones.includes(tone));
-  if (worst && (!deployment || deployment.state === "SUCCEEDED")) return <State tone={worst}>needs attention</State>;
-  return deployment ? <DeploymentState deployment={deployment} /> : null;
+export function StackState({ stack, routes }: { stack?: StackRow; routes?: RouteRow[] }) {
+  if (!stack) return null;
+  const [tone, text] = healthOf(stack, routes);
+  return <State tone={tone}>{text}</State>;
 }
 
 export function StepState({ step: { state = "WAITING" } }: { step: DeploymentStep }) {

@@ -15,7 +15,7 @@ export function Deployments({ name, canChange }: { name: string; canChange: bool
   return (
     <TableCard
       title="History"
-      of={history}
+      of={history.code === "NotFound" ? { response: {} } : history}
       rows={history.response?.deployments}
       keyOf={(deployment) => deployment.number}
       empty="No deployment has been recorded."

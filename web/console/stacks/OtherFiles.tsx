@@ -1,36 +1,46 @@
 import type { StackSource } from "@contracts";
+import { useState } from "preact/hooks";
+import { CodeEditor } from "../parts/CodeEditor";
 import { Card } from "../parts/Layout";
 import { visible } from "../text/format";
 import { otherFilesOf, textOf } from "./kept";
+import type { Problem } from "./problems";
+
+interface Props {
+  source: StackSource;
+  problems: Problem[];
+  onEdit: (path: string, text: string) => void;
+}
 
 /** The files that the compose file reads. They may be secrets, so each is closed at first. */
-export function OtherFiles({ source, onEdit }: { source: StackSource; onEdit: (path: string, text: string) => void }) {
+export function OtherFiles({ source, ...rest }: Props) {
   const files = otherFilesOf(source);
   if (files.length === 0) return null;
   return (
     <Card title="Other files">
-      {files.map(({ path = "", data }) => {
-        const text = textOf(data);
-        return (
-          <details key={path}>
-            <summary>{visible(path)}</summary>
-            {text === undefined ? (
-              <p>It is not text in UTF-8, and stays as it is.</p>
-            ) : (
-              <textarea
-                class="source"
-                aria-label={`Content of ${path}`}
-                defaultValue={text}
-                onInput={(event) => onEdit(path, event.currentTarget.value)}
-                wrap="off"
-                spellcheck={false}
-                autoCapitalize="none"
-                autoComplete="off"
-              />
-            )}
-          </details>
-        );
-      })}
+      {files.map(({ path = "", data }) => (
+        <OtherFile key={path} path={path} data={data} {...rest} />
+      ))}
     </Card>
+  );
+}
+
+function OtherFile({ path, data, problems, onEdit }: Omit<Props, "source"> & { path: string; data?: string }) {
+  const [isOpen, setOpen] = useState(false);
+  const text = isOpen ? textOf(data) : "";
+  return (
+    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{visible(path)}</summary>
+      {text === undefined && <p>It is not text in UTF-8, and stays as it is.</p>}
+      {text !== undefined && isOpen && (
+        <CodeEditor
+          text={text}
+          label={`Content of ${path}`}
+          isYaml={/\.ya?ml$/i.test(path)}
+          notes={problems.filter(({ file }) => file === path)}
+          onChange={(edited) => onEdit(path, edited)}
+        />
+      )}
+    </details>
   );
 }

@@ -7,15 +7,17 @@ export function ProblemList({ problems, onShow }: { problems: Problem[]; onShow?
   return (
     <Card title="Problems">
       <ul class="problems">
-        {problems.map(({ isError, source, line, elsewhere, subject, message }, index) => (
+        {problems.map(({ isError, source, line, file, subject, message }, index) => (
           <li key={index}>
             <State tone={isError ? "bad" : "warning"}>{isError ? "error" : "warning"}</State>
-            {line && onShow && (
+            {line && !file && onShow && (
               <button type="button" class="link" onClick={() => onShow(source, line)}>
                 {source === "variables" ? "Variables, line" : "Line"} {line}
               </button>
             )}
-            <span class="message">{visible([elsewhere, subject, message].filter(Boolean).join(": "))}</span>
+            <span class="message">
+              {visible([file && [file, line].filter(Boolean).join(":"), subject, message].filter(Boolean).join(": "))}
+            </span>
           </li>
         ))}
       </ul>

@@ -11,13 +11,13 @@ import { Pending, State } from "../parts/State";
 import { Detailed, Table } from "../parts/Table";
 import { Ago, dateAndTime } from "../parts/Time";
 import { bytes } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { OperationState, ScheduleState } from "../volumes/Operations";
 import { RestoreButton } from "./RestoreButton";
 
 /** A stack's schedule, operations and backups. The stack need not exist. */
 export function StackBackups({ name }: { name: string }) {
-  const rights = useRights();
+  const permissions = usePermissions();
   const status = useWatch("StackBackups/Status", { name });
   const repositories = useWatch("BackupRepositories/List", {}).response?.repositories?.map((named) => named.name ?? "") ?? [];
   const [chosen, choose] = useState<string>();
@@ -25,7 +25,7 @@ export function StackBackups({ name }: { name: string }) {
 
   const { schedule, operations = [], needs, incomplete_restore: incomplete } = status.response;
   const repository = chosen ?? schedule?.location ?? repositories[0];
-  const canRead = rights.hasAnywhere("OPERATOR") && rights.hasAnywhere("secrets");
+  const canRead = permissions.hasAnywhere("OPERATOR") && permissions.hasAnywhere("secrets");
   return (
     <>
       {incomplete && <Incomplete restore={incomplete} />}
@@ -80,6 +80,7 @@ function Schedule({ schedule }: Pick<StackBackupStatus, "schedule">) {
         rows={schedule ? [schedule] : []}
         keyOf={(row) => row.volume}
         empty="The stack has no scheduled backups. Set x-skep.backup in its compose file."
+        guide="operating/stack-backups"
         columns={[
           ["Repository", (row) => row.location],
           [

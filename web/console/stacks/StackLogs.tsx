@@ -13,7 +13,7 @@ export function StackLogs({ name, services }: { name: string; services: ServiceR
   const [chosen, choose] = useQuery("service");
   const one = services.filter((service) => service.name === chosen);
   const shown = one.length > 0 ? one : services;
-  const tasks = useWatch("Lists/Tasks", { search: name, without_ended: true, limit: MAX_NAMED_TASKS }).response?.rows ?? [];
+  const tasks = useWatch("Lists/Tasks", { stack: name, limit: MAX_NAMED_TASKS }).response?.rows ?? [];
   const options = services.map((service): [string, string] => [service.name ?? "", service.name ?? ""]);
   return (
     <>

@@ -1,32 +1,26 @@
-import type { Deployment, GetStackResponse, ServiceRow } from "@contracts";
 import { call } from "../api/client";
 import { useWatch } from "../api/watch";
 import { ask } from "../frame/Dialog";
-import { ServiceLink } from "../frame/Links";
 import { goTo, pathTo } from "../frame/route";
-import { Command, swarmctl } from "../parts/Command";
-import { Card, Chips, Page } from "../parts/Layout";
-import { ErrorNote, Pending, State } from "../parts/State";
-import { Detailed, Table } from "../parts/Table";
-import { Ago } from "../parts/Time";
-import { RouteTable } from "../routes/RouteTable";
-import { SERVICE_COLUMNS } from "../services/ServicesPage";
-import { Ports } from "../services/ServiceState";
-import { count, visible } from "../text/format";
-import { UsageCharts } from "../usage/UsageCharts";
-import { useRights } from "../users/permissions";
-import { Access } from "./Access";
+import { swarmctl } from "../parts/Command";
+import { Chips, Page } from "../parts/Layout";
+import { ErrorNote, Pending } from "../parts/State";
+import { usePermissions } from "../users/permissions";
 import { Deployments } from "./Deployments";
-import { actionText, StackState, StepState } from "./DeploymentState";
+import { StackState } from "./DeploymentState";
 import { DEPLOY_PATH, STACK_LABEL } from "./names";
 import { StackBackups } from "./StackBackups";
 import { StackLogs } from "./StackLogs";
+import { StackOverview } from "./StackOverview";
 import { StopButtons } from "./StopButtons";
 import { explained } from "./support";
 
+const TABS = ["Overview", "Logs", "History", "Backups"];
+
 export function StackPage({ name, tab }: { name: string; tab?: string }) {
-  const rights = useRights();
+  const permissions = usePermissions();
   const stack = useWatch("Stacks/Get", { name });
+  const routes = useWatch("HttpRoutes/List", {}).response?.routes?.filter((route) => route.stack === name);
   if (!stack.response)
     return (
       <Page title={name}>
@@ -34,14 +28,14 @@ export function StackPage({ name, tab }: { name: string; tab?: string }) {
       </Page>
     );
 
-  const { services = [], deployment, volumes } = stack.response;
+  const { services = [], volumes, summary } = stack.response;
   const canChange =
-    rights.has("OPERATOR", { [STACK_LABEL]: name }) ||
-    (services.length > 0 && services.every((service) => rights.has("OPERATOR", service.labels)));
-  const isOverview = tab !== "logs" && tab !== "backups";
+    permissions.has("OPERATOR", { [STACK_LABEL]: name }) ||
+    (services.length > 0 && services.every((service) => permissions.has("OPERATOR", service.labels)));
+  const current = TABS.find((title) => title.toLowerCase() === tab) ?? "Overview";
   const actions = (
     <>
-      <a class="button" href={pathTo("stacks", DEPLOY_PATH, name)}>
+      <a class="button primary" href={pathTo("stacks", DEPLOY_PATH, name)}>
         Edit
       </a>
       <StopButtons name={name} services={services} />
@@ -51,101 +45,20 @@ export function StackPage({ name, tab }: { name: string; tab?: string }) {
     </>
   );
   return (
-    <Page title={name} state={<StackState services={services} deployment={deployment} />} actions={canChange && actions}>
+    <Page title={name} state={<StackState stack={summary} routes={routes} />} actions={canChange && actions}>
       <ErrorNote error={stack.error} />
       <nav class="tabs" aria-label="Stack">
-        <a href={pathTo("stacks", name)} aria-current={isOverview ? "page" : undefined}>
-          Overview
-        </a>
-        <a href={pathTo("stacks", name, "logs")} aria-current={tab === "logs" ? "page" : undefined}>
-          Logs
-        </a>
-        <a href={pathTo("stacks", name, "backups")} aria-current={tab === "backups" ? "page" : undefined}>
-          Backups
-        </a>
-      </nav>
-      {tab === "logs" && <StackLogs name={name} services={services} />}
-      {tab === "backups" && <StackBackups name={name} />}
-      {isOverview && <Overview name={name} stack={stack.response} canChange={canChange} />}
-    </Page>
-  );
-}
-
-function Overview({ name, stack, canChange }: { name: string; stack: GetStackResponse; canChange: boolean }) {
-  const { services = [], deployment, volumes, pending = [] } = stack;
-  const ids = new Set(services.map(({ id }) => id));
-  const routes = useWatch("HttpRoutes/List", {}).response?.routes?.filter((route) => ids.has(route.service_id)) ?? [];
-  return (
-    <>
-      {pending
-        .filter(({ message }) => message)
-        .map(({ service, message = "" }) => (
-          <p key={service} class="note" role="status">
-            <State tone="busy">
-              {service}: {visible(message)}
-            </State>
-          </p>
+        {TABS.map((title) => (
+          <a key={title} href={pathTo("stacks", name, title.toLowerCase())} aria-current={title === current ? "page" : undefined}>
+            {title}
+          </a>
         ))}
-      {routes.length > 0 && (
-        <Card title="Routes">
-          <RouteTable rows={routes} />
-        </Card>
-      )}
-      {deployment && <Steps deployment={deployment} services={services} />}
-      <Card title="Services">
-        <Table
-          rows={services}
-          keyOf={(service) => service.id}
-          empty="The stack has no services."
-          columns={[...SERVICE_COLUMNS, ["Ports", (service) => <Ports service={service} />, "extra"]]}
-        />
-      </Card>
-      {volumes && (
-        <Card title="Volumes">
-          <Chips of={volumes} />
-        </Card>
-      )}
-      <UsageCharts of="STACK" id={name} />
-      {deployment && <Deployments name={name} canChange={canChange} />}
-      <Access name={name} />
-      <Command line={swarmctl("stack", "services", name)} />
-    </>
-  );
-}
-
-function Steps({ deployment, services }: { deployment: Deployment; services: ServiceRow[] }) {
-  const ids = new Map(services.map(({ name, id }) => [name, id]));
-  const time = (
-    <small>
-      {deployment.ended_at ? "ended" : "started"} <Ago time={deployment.ended_at ?? deployment.started_at} />
-    </small>
-  );
-  return (
-    <Card title={`Deployment ${count(deployment.number)}`} actions={time}>
-      {deployment.state === "FAILED" && deployment.message && (
-        <p class="note bad" role="status">
-          <State tone="bad">{visible(deployment.message)}</State>
-        </p>
-      )}
-      <Table
-        rows={deployment.steps}
-        keyOf={(step) => step.service}
-        empty="The deployment changes no service."
-        columns={[
-          ["Service", (step) => <ServiceLink id={ids.get(step.service)} name={step.service} />],
-          ["Action", (step) => actionText(step.action)],
-          [
-            "Progress",
-            (step) => (
-              <Detailed detail={visible(step.message ?? "")}>
-                <StepState step={step} />
-              </Detailed>
-            ),
-            "wide",
-          ],
-        ]}
-      />
-    </Card>
+      </nav>
+      {current === "Overview" && <StackOverview name={name} stack={stack.response} routes={routes} canChange={canChange} />}
+      {current === "Logs" && <StackLogs name={name} services={services} />}
+      {current === "History" && <Deployments name={name} canChange={canChange} />}
+      {current === "Backups" && <StackBackups name={name} />}
+    </Page>
   );
 }
 

@@ -1,23 +1,16 @@
-import type { StackRow } from "@contracts";
-import { useWatch } from "../api/watch";
 import { ask } from "../frame/Dialog";
-import { StackLink } from "../frame/Links";
-import { goTo, pathTo } from "../frame/route";
+import { goTo } from "../frame/route";
 import { Command } from "../parts/Command";
 import { Field } from "../parts/Form";
 import { Card, Page } from "../parts/Layout";
-import { ErrorNote, Pending, State } from "../parts/State";
-import { Detailed, Table } from "../parts/Table";
-import { Ago } from "../parts/Time";
-import { NOTHING, outOf, visible } from "../text/format";
-import { useRights } from "../users/permissions";
-import { DeploymentState } from "./DeploymentState";
-import { DEPLOY_PATH } from "./names";
+import { ErrorNote, Pending } from "../parts/State";
+import { usePermissions } from "../users/permissions";
+import { DeployButton, StackList, useStacks } from "./StackList";
 import { explained, lacksStacks } from "./support";
 
 export function StacksPage() {
-  const list = useWatch("Stacks/List", {});
-  const canDeploy = useRights().hasAnywhere("OPERATOR") && !lacksStacks(list.code, list.error);
+  const list = useStacks();
+  const canDeploy = usePermissions().hasAnywhere("OPERATOR") && !lacksStacks(list.code, list.error);
   return (
     <Page
       title="Stacks"
@@ -25,16 +18,14 @@ export function StacksPage() {
         canDeploy && (
           <>
             <button onClick={findBackups}>Restore a stack</button>
-            <a class="button primary" href={pathTo("stacks", DEPLOY_PATH)}>
-              Deploy a stack
-            </a>
+            <DeployButton />
           </>
         )
       }
     >
       <Card title="All stacks">
         <ErrorNote error={explained(list)} />
-        {list.response ? <StackTable stacks={list.response.stacks} /> : !list.error && <Pending />}
+        {list.response ? <StackList stacks={list.stacks} /> : !list.error && <Pending />}
       </Card>
       <Command line="swarmctl stack ls" />
     </Page>
@@ -52,35 +43,3 @@ const findBackups = () =>
     },
     done: "",
   });
-
-function StackTable({ stacks }: { stacks?: StackRow[] }) {
-  return (
-    <Table
-      rows={stacks}
-      keyOf={(stack) => stack.name}
-      empty="There are no stacks yet. A stack is the services, networks, secrets and configs of one compose file."
-      columns={[
-        ["Name", (stack) => <StackLink name={stack.name} />],
-        ["Services ready", (stack) => <Readiness stack={stack} />],
-        [
-          "Latest deployment",
-          ({ deployment }) =>
-            deployment ? (
-              <Detailed detail={visible(deployment.message ?? "")}>
-                <DeploymentState deployment={deployment} />
-              </Detailed>
-            ) : (
-              NOTHING
-            ),
-          "wide",
-        ],
-        ["Started", (stack) => <Ago time={stack.deployment?.started_at} />, "extra"],
-      ]}
-    />
-  );
-}
-
-function Readiness({ stack: { services = 0, ready_services: ready = 0, stopped_services: stopped } }: { stack: StackRow }) {
-  if (stopped) return <State tone="idle">{outOf(stopped, services)} stopped</State>;
-  return <State tone={services === 0 ? "idle" : ready < services ? "warning" : "good"}>{outOf(ready, services)}</State>;
-}

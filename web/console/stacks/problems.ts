@@ -14,14 +14,14 @@ export interface Problem {
   source: Source;
   /** Counted from 1. */
   line?: number;
-  /** FILE:LINE, if it is in another of the stack's files. */
-  elsewhere?: string;
+  /** The path, if it is in another of the stack's files. */
+  file?: string;
 }
 
-type Place = Pick<Problem, "source" | "line" | "elsewhere">;
+type Place = Pick<Problem, "source" | "line" | "file">;
 
 function placeOf(otherFiles: string[], file = "", line?: number): Place {
-  if (otherFiles.includes(file)) return { source: "text", elsewhere: line ? `${file}:${line}` : file };
+  if (otherFiles.includes(file)) return { source: "text", file, line };
   return { source: VARIABLES_FILES.includes(file) ? "variables" : "text", line };
 }
 
@@ -54,10 +54,3 @@ function locate(locations: Record<string, string>, object: string, field: string
 /** Errors first, then in the order of the text. */
 export const sorted = (problems: Problem[]): Problem[] =>
   problems.toSorted((a, b) => Number(b.isError) - Number(a.isError) || a.source.localeCompare(b.source) || (a.line ?? 0) - (b.line ?? 0));
-
-/** The offsets at which a line starts and ends. A line beyond the text is its end. */
-export function rangeOfLine(text: string, line: number): [start: number, end: number] {
-  const lines = text.split("\n");
-  const start = lines.slice(0, line - 1).reduce((offset, before) => offset + before.length + 1, 0);
-  return [Math.min(start, text.length), Math.min(start + (lines[line - 1]?.length ?? 0), text.length)];
-}

@@ -21,6 +21,8 @@ export interface Draft extends Record<Source, string> {
   /** Separated by commas or spaces. */
   profiles: string;
   prune: boolean;
+  /** Looks up all tags again, not only those that the edit has changed. */
+  updatesImages?: boolean;
   /** The label of the team that is to own the stack. */
   owner?: string;
   /** The deployment whose files are being edited. */
@@ -50,14 +52,19 @@ export function cautionsOf({ plan: { objects = [] } = {}, problems }: Review): s
   return counts.flatMap(([count, noun, rest]) => (count > 0 ? counted(count, noun) + rest : [])).join(", ");
 }
 
-export async function review(send: typeof call, draft: Draft): Promise<Review> {
+/** The problems at lines of the files, without a look at the cluster. Plan reports the others, and why a request fails. */
+export function check(send: typeof call, draft: Draft): Promise<Problem[]> {
+  if (!draft.text.trim()) return Promise.resolve([]);
+  return translate(send, draft).then(
+    ({ problems }) => sorted(problems.filter(({ line }) => line)),
+    () => [],
+  );
+}
+
+async function translate(send: typeof call, draft: Draft) {
   checkSize("The compose file", draft.text, MAX_BYTES.text);
   checkSize("The text of the variables", draft.variables, MAX_BYTES.variables);
-  const {
-    stack: fromFile,
-    source,
-    problems,
-  } = await send("ComposeFiles/Translate", {
+  const { stack, source, problems } = await send("ComposeFiles/Translate", {
     name: draft.name.trim(),
     text: draft.text,
     variables: draft.variables,
@@ -65,12 +72,16 @@ export async function review(send: typeof call, draft: Draft): Promise<Review> {
     edited: draft.kept?.source,
   }).catch(explain);
   const otherFiles = otherFilesOf(draft.kept?.source).map(({ path = "" }) => path);
-  const ofFile = problemsOfFile(problems, otherFiles);
+  return { stack, source, otherFiles, problems: problemsOfFile(problems, otherFiles) };
+}
+
+export async function review(send: typeof call, draft: Draft): Promise<Review> {
+  const { stack: fromFile, source, otherFiles, problems: ofFile } = await translate(send, draft);
   if (!fromFile) return { draft, problems: sorted(ofFile) };
-  const translated = withKeptImages(fromFile, draft.kept?.images);
+  const translated = draft.updatesImages ? fromFile : withKeptImages(fromFile, draft.kept?.images);
 
   const first = await planOf(send, requestOf(translated, source, draft));
-  const { stack, unpinned } = await pinImages(send, translated, withNewImages(first));
+  const { stack, unpinned } = await pinImages(send, translated, toPin(first, draft));
   const plan = JSON.stringify(stack) === JSON.stringify(translated) ? first : await planOf(send, requestOf(stack, source, draft));
   const ofPlan = problemsOfPlan(plan, stack.locations, otherFiles);
   return {
@@ -125,11 +136,11 @@ function planOf(send: typeof call, request: DeployStackRequest): Promise<StackPl
   return send("Stacks/Plan", request).catch(explain);
 }
 
-// Only these are pinned, so an unchanged file restarts nothing.
-function withNewImages({ objects = [] }: StackPlan): Set<string | undefined> {
+// By default only new images are pinned, so an unchanged file restarts nothing.
+function toPin({ objects = [] }: StackPlan, { updatesImages }: Draft): Set<string | undefined> {
   const services = objects.filter(({ kind }) => kind === "service");
   const changed = services.filter(({ action, plan }) => action === "CREATE" || plan?.changes?.some(({ field }) => field === IMAGE_FIELD));
-  return new Set(changed.map(({ plan }) => plan?.name));
+  return new Set((updatesImages ? services : changed).map(({ plan }) => plan?.name));
 }
 
 async function pinImages(

@@ -3,9 +3,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { call } from "../api/client";
 import { Refused } from "../api/errors";
+import { healthOf } from "./health";
 import { stackOfRole } from "./names";
-import { problemsOfPlan, rangeOfLine } from "./problems";
-import { canDeploy, cautionsOf, deploy, type Draft, MAX_BYTES, review } from "./review";
+import { problemsOfPlan } from "./problems";
+import { canDeploy, cautionsOf, check, deploy, type Draft, MAX_BYTES, review } from "./review";
+import { startOrder } from "./startOrder";
 import { explained, NEEDS_UPGRADE } from "./support";
 
 const DRAFT: Draft = { name: " shop ", text: "services:", variables: "A=1", profiles: "debug, tools jobs,", prune: true };
@@ -164,18 +166,54 @@ test("a problem of the plan has the line of the nearest declared field", () => {
   assert.deepEqual([problems[0]?.subject, problems[1]?.subject, problems[6]?.isError], [undefined, "service shop_web", false]);
 });
 
-test("a line is selected without its line break, also after the text became shorter", () => {
+test("only a role for a stack's label suggests a name", () => {
+  assert.deepEqual([["com.docker.stack.namespace=shop"], ["team=shop"], []].map(stackOfRole), ["shop", "", ""]);
+});
+
+test("on request, tags are looked up again although the file is unchanged", async () => {
+  const spec = { annotations: { name: "web", labels: { "com.docker.stack.image": "web" } }, task: { container: { image: "web:1" } } };
+  const unchanged: StackPlan = { objects: [{ kind: "service", plan: { name: "web" } }] };
+  const kept = { stack: "other", number: "1", source: {}, images: { web: "web:1@sha256:old" } };
+  const { send } = manager({ stack: { services: [{ spec }] } }, unchanged, { reference: "web:1@sha256:new" }, {});
+
+  const { stack } = await review(send, { ...DRAFT, kept, updatesImages: true });
+
+  assert.equal(stack?.services?.[0]?.spec?.task?.container?.image, "web:1@sha256:new");
+});
+
+test("while the user types, only problems with a line are shown", async () => {
+  const problems = [
+    { is_error: true, message: "no name" },
+    { is_error: true, file: "compose.yaml", line: 3, message: "unknown key" },
+  ];
+
+  assert.deepEqual(await check(manager({ problems }).send, DRAFT), [{ isError: true, message: "unknown key", source: "text", line: 3 }]);
+  assert.deepEqual(await check(manager(new Error("no manager")).send, DRAFT), []);
+});
+
+test("a service starts in the group after that of its last dependency", () => {
+  const step = (service: string, ...needs: string[]) => ({ service, depends_on: needs.map((need) => ({ service: need })) });
+  const steps = [
+    step("db"),
+    step("cache"),
+    step("migrate", "db"),
+    step("web", "cache", "migrate"),
+    { service: "old", action: "REMOVE" as const },
+  ];
+
   assert.deepEqual(
-    [1, 2, 3, 4].map((line) => rangeOfLine("ab\n\ncde", line)),
-    [
-      [0, 2],
-      [3, 3],
-      [4, 7],
-      [7, 7],
-    ],
+    startOrder(steps).map((group) => group.map(({ service }) => service)),
+    [["db", "cache"], ["migrate"], ["web"]],
   );
 });
 
-test("only a role for a stack's label suggests a name", () => {
-  assert.deepEqual([["com.docker.stack.namespace=shop"], ["team=shop"], []].map(stackOfRole), ["shop", "", ""]);
+test("a stack is green only if its services, its routes and its deployment are", () => {
+  const well = { services: 3, ready_services: 3, deployment: { state: "SUCCEEDED" as const } };
+
+  assert.deepEqual(healthOf(well), ["good", "running"]);
+  assert.deepEqual(healthOf({ ...well, ready_services: 2 }), ["warning", "2 of 3 services ready"]);
+  assert.deepEqual(healthOf({ ...well, failing_services: 1, deployment: {} }), ["bad", "1 service failing"]);
+  assert.deepEqual(healthOf({ ...well, deployment: { state: "FAILED" } }), ["bad", "deployment failed"]);
+  assert.deepEqual(healthOf(well, [{ problem: "all requests fail" }]), ["bad", "a route has a problem"]);
+  assert.deepEqual(healthOf({ ...well, stopped_services: 3 }, [{ problem: "no task" }]), ["idle", "stopped"]);
 });

@@ -6,7 +6,7 @@ import { useQuery } from "../frame/query";
 import { Check, Entries, Field, Search } from "../parts/Form";
 import { TableCard } from "../parts/List";
 import { outOf } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 
 // Kafka's numbers start at 2.
 const FIRST = 2;
@@ -35,7 +35,7 @@ const textOf = (acl: StreamsRight) => `${acl.user ?? ""}: ${operationOf(acl)} on
 export function Acls() {
   const acls = useWatch("StreamsRights/List", {});
   const [search, setSearch] = useQuery("acls.search");
-  const canChange = useRights().has("ADMINISTRATOR");
+  const canChange = usePermissions().has("ADMINISTRATOR");
   const found = acls.response?.rights?.filter((acl) => textOf(acl).toLowerCase().includes(search.toLowerCase())) ?? [];
   const actions = (
     <>

@@ -8,7 +8,7 @@ import { Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
 import { ServiceState, taskCount } from "../services/ServiceState";
 import { count, NOTHING } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 
 const LABEL = "skep.pipeline";
 const LARGEST_PAGE = 500;
@@ -18,7 +18,7 @@ export function PipelinesPage() {
   const request = { search: `${LABEL}=`, limit: LARGEST_PAGE };
   const services = useWatch("Lists/Services", request);
   const configs = useWatch("Lists/Configs", request).response?.rows;
-  const groups = useWatch("StreamsOverview/Groups", useRights().has("VIEWER") && { search: "pipeline", limit: LARGEST_PAGE }).response
+  const groups = useWatch("StreamsOverview/Groups", usePermissions().has("VIEWER") && { search: "pipeline", limit: LARGEST_PAGE }).response
     ?.rows;
   const rows = services.response?.rows
     ?.filter((service) => service.labels?.[LABEL])
@@ -34,6 +34,7 @@ export function PipelinesPage() {
         of={services}
         rows={rows}
         keyOf={({ service }) => service.id}
+        guide="concepts/pipelines"
         empty="There are no pipelines. A pipeline aggregates the records of a topic in time windows."
         columns={[
           ["Name", ({ service }) => <ServiceLink id={service.id} name={service.labels?.[LABEL]} />],

@@ -7,7 +7,9 @@ import { State } from "../parts/State";
 import { Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
 import { bytes, count, counted, measured, NOTHING, rounded, words } from "../text/format";
+import { usePermissions } from "../users/permissions";
 import { Acls } from "./Acls";
+import { createTopic } from "./createTopic";
 import { Health } from "./Health";
 
 const ROWS = 15;
@@ -37,6 +39,7 @@ function Brokers() {
       list={list}
       rows={list.response?.rows}
       keyOf={(broker) => broker.id}
+      guide="operating/streams"
       empty="No node is a broker. Start swarmd with --streams 9092 to serve Kafka clients."
       columns={[
         ["Broker", (broker) => broker.id ?? 0],
@@ -71,8 +74,10 @@ function Topics() {
     <List
       title="Topics"
       list={list}
+      actions={usePermissions().has("ADMINISTRATOR") && <button onClick={createTopic}>New topic</button>}
       rows={list.response?.rows}
       keyOf={(topic) => topic.name}
+      guide="concepts/streams"
       empty="There are no topics. Any Kafka client can create one."
       columns={[
         ["Name", (topic) => <a href={pathTo("streams", topic.name)}>{topic.name}</a>],

@@ -4,14 +4,14 @@ import { List, useList } from "../parts/List";
 import { Detailed } from "../parts/Table";
 import { bytes, count, measured, NOTHING, rounded } from "../text/format";
 import { pairsOf } from "../text/pairs";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 import { Health } from "./Health";
 import { Records } from "./Records";
 
 export function TopicPage({ name }: { name: string }) {
   const list = useList("StreamsOverview/Partitions", { topic: name });
   const brokers = (ids?: number[]) => ids?.map((id) => list.response?.broker_names?.[id] ?? id).join(", ") ?? NOTHING;
-  const canRead = useRights().has("ADMINISTRATOR");
+  const canRead = usePermissions().has("ADMINISTRATOR");
   const [read, setRead] = useState<number>();
   const topic = list.response?.topic;
   return (

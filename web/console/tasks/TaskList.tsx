@@ -1,7 +1,10 @@
 import type { ServiceRow, TaskRow } from "@contracts";
+import { call } from "../api/client";
+import { ask } from "../frame/Dialog";
 import { NodeLink, ServiceLink } from "../frame/Links";
 import { useQuery } from "../frame/query";
 import { pathTo } from "../frame/route";
+import { swarmctl } from "../parts/Command";
 import { Choice } from "../parts/Form";
 import { List, useList } from "../parts/List";
 import { State, type Tone } from "../parts/State";
@@ -9,7 +12,7 @@ import { type Column, Detailed } from "../parts/Table";
 import { Ago, clockTime, useNow } from "../parts/Time";
 import { NOTHING, words } from "../text/format";
 import { useUsageColumns } from "../usage/current";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 
 const TASKS_ON_A_PAGE = 10;
 const SHORTEST_SPAN_MS = 60_000;
@@ -29,7 +32,8 @@ export function TaskList({ service, nodeId }: { service?: ServiceRow; nodeId?: s
   const list = useList("Lists/Tasks", { service_id: service?.id, node_id: nodeId, without_ended: shown !== "all" }, TASKS_ON_A_PAGE);
   const rows = list.response?.rows ?? [];
   const usage = useUsageColumns("TASK", rows);
-  const hasShell = useRights().has("shell", service?.labels);
+  const hasShell = usePermissions().has("shell", service?.labels);
+  const canReplace = usePermissions().has("OPERATOR", service?.labels) && !!service && !service.mode?.endsWith("job");
   const now = useNow();
   const start = Math.min(now - SHORTEST_SPAN_MS, ...rows.map((task) => Date.parse(task.created_at ?? "") || now));
   const owner: Column<TaskRow> = service
@@ -80,7 +84,7 @@ export function TaskList({ service, nodeId }: { service?: ServiceRow; nodeId?: s
         ["Since", (task) => <Ago time={task.since} />, "extra"],
         ["Timeline", (task) => <Life task={task} start={start} now={now} />, "extra"],
         ...usage,
-        ["Open", (task) => task.service_id && <TaskLinks task={task} hasShell={hasShell} />, "buttons"],
+        ["Open", (task) => task.service_id && <TaskLinks task={task} hasShell={hasShell} canReplace={canReplace} />, "buttons"],
       ]}
     />
   );
@@ -102,7 +106,7 @@ function Life({ task, start, now }: { task: TaskRow; start: number; now: number 
   );
 }
 
-function TaskLinks({ task, hasShell }: { task: TaskRow; hasShell: boolean }) {
+function TaskLinks({ task, hasShell, canReplace }: { task: TaskRow; hasShell: boolean; canReplace: boolean }) {
   const link = (title: string) => (
     <a href={pathTo("services", task.service_id, title.toLowerCase(), task.id)} aria-label={`${title} of ${task.name ?? ""}`}>
       {title}
@@ -112,6 +116,22 @@ function TaskLinks({ task, hasShell }: { task: TaskRow; hasShell: boolean }) {
     <>
       {hasShell && task.state === "RUNNING" && !task.lost && link("Shell")}
       {task.node_id && link("Logs")}
+      {canReplace && task.state === "RUNNING" && !task.lost && (
+        <button aria-label={`Replace ${task.name ?? ""}`} onClick={() => replace(task)}>
+          Replace
+        </button>
+      )}
     </>
   );
 }
+
+const replace = ({ id = "", name = "" }: TaskRow) =>
+  ask({
+    title: `Replace the task ${name}?`,
+    body: <p>It stops, and a new task takes its place. Files outside its volumes are deleted.</p>,
+    command: swarmctl("task", "remove", id),
+    submit: "Replace",
+    isDangerous: true,
+    run: () => call("Control/RemoveTask", { task_id: id }),
+    done: `Replacing ${name}.`,
+  });

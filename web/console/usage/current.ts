@@ -17,7 +17,7 @@ export function useUsage(by: UsageTopRequest_By, rows: Row[] = []): (row: Row) =
 export function useUsageColumns(by: UsageTopRequest_By, rows?: Row[]): Column<Row>[] {
   const usageOf = useUsage(by, rows);
   return [
-    ["CPU", (row) => measured(usageOf(row)?.cpu_cores, cores), "extra number"],
-    ["Memory", (row) => measured(usageOf(row)?.memory_bytes, bytes), "extra number"],
+    ["CPU", (row) => measured(usageOf(row)?.cpu_cores, cores), "extra number", by === "SERVICE" ? "cpu" : undefined],
+    ["Memory", (row) => measured(usageOf(row)?.memory_bytes, bytes), "extra number", by === "SERVICE" ? "memory" : undefined],
   ];
 }

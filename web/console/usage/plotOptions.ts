@@ -41,13 +41,13 @@ export function plotOptions(width: number, { lines, format, isBytes, changes, on
       {
         ...axis,
         size: 24,
-        space: 70,
+        space: 44,
         grid: { show: false },
         values: (_plot, times, _axis, _space, step) => times.map((time) => timeOf(time, step)),
       },
       {
         ...axis,
-        size: 72,
+        size: 64,
         space: 24,
         grid: { stroke: line, width: 1 },
         values: (_plot, values) => values.map(format),
@@ -56,17 +56,20 @@ export function plotOptions(width: number, { lines, format, isBytes, changes, on
     ],
     hooks: {
       setCursor: [(plot) => onPoint(plot.cursor.idx ?? undefined)],
-      draw: [(plot) => changes().forEach((change) => mark(plot, change, change.trouble ? bad : quiet))],
+      draw: [(plot) => changes().forEach((change, index) => mark(plot, change, index + 1, change.trouble ? bad : quiet))],
     },
   };
 }
 
-function mark(plot: uPlot, change: HistoryRow, color = ""): void {
+/** Draws a vertical line, with the number that the change has in the list below the charts. */
+function mark(plot: uPlot, change: HistoryRow, number: number, color = ""): void {
   const { left, top, width, height } = plot.bbox;
   const x = Math.round(plot.valToPos(Date.parse(change.at ?? "") / 1000, "x", true));
   if (x < left || x > left + width) return;
   plot.ctx.save();
   plot.ctx.fillStyle = color;
   plot.ctx.fillRect(x, top, 1, height);
+  Object.assign(plot.ctx, { textAlign: "center", textBaseline: "bottom" });
+  plot.ctx.fillText(String(number), x, top);
   plot.ctx.restore();
 }

@@ -10,14 +10,14 @@ import { ShownOnce } from "../parts/ShownOnce";
 import { State } from "../parts/State";
 import { Detailed } from "../parts/Table";
 import { Ago, dateAndTime, useNow } from "../parts/Time";
-import { useRights } from "./permissions";
+import { usePermissions } from "./permissions";
 
 const SECONDS_PER_DAY = 86_400;
 
 export function TokensPage() {
   const tokens = useWatch("ApiTokens/List", {});
   const [secret, setSecret] = useState<string>();
-  const choosesUser = useRights().has("ADMINISTRATOR");
+  const choosesUser = usePermissions().has("ADMINISTRATOR");
   const now = useNow();
   return (
     <Page
@@ -34,6 +34,7 @@ export function TokensPage() {
         of={tokens}
         rows={tokens.response?.tokens}
         keyOf={({ name }) => name}
+        guide="operating/console-access"
         empty="There are no tokens. A token lets a CI job deploy with the permissions of a user."
         columns={[
           ["Name", ({ name }) => name],
@@ -47,6 +48,7 @@ export function TokensPage() {
             ),
             "extra",
           ],
+          ["Last used", (token) => <Ago time={token.last_used_at} />, "extra"],
           [
             "Expires",
             ({ expires_at: time = "" }) => (Date.parse(time) > now ? dateAndTime(new Date(time)) : <State tone="bad">expired</State>),

@@ -6,11 +6,11 @@ import { Page } from "../parts/Layout";
 import { List, useList } from "../parts/List";
 import { labelsOf } from "../text/pairs";
 import { describeGrant, editGrant } from "./grants";
-import { useRights } from "./permissions";
+import { usePermissions } from "./permissions";
 import { Sessions } from "./Sessions";
 
 export function UsersPage() {
-  const managesUsers = useRights().has("ADMINISTRATOR");
+  const managesUsers = usePermissions().has("ADMINISTRATOR");
   const list = useList("People/List", {});
   return (
     <Page
@@ -28,6 +28,7 @@ export function UsersPage() {
         list={list}
         rows={list.response?.people}
         keyOf={(person) => person.name}
+        guide="operating/console-access"
         empty="There are no users yet."
         columns={[
           ["Name", (person) => person.name],
@@ -41,13 +42,13 @@ export function UsersPage() {
 }
 
 function Grants({ name = "", grants }: Person) {
-  const rights = useRights();
+  const permissions = usePermissions();
   if (!grants) return <small>no role</small>;
   return (
     <>
       {grants.map((grant) => (
         <div key={grant.label}>
-          {rights.has("ADMINISTRATOR", labelsOf([grant.label ?? ""])) ? (
+          {permissions.has("ADMINISTRATOR", labelsOf([grant.label ?? ""])) ? (
             <button class="link" onClick={() => editGrant(name, grant)}>
               {describeGrant(grant)}
             </button>
@@ -61,12 +62,12 @@ function Grants({ name = "", grants }: Person) {
 }
 
 function Actions({ name = "" }: Person) {
-  const rights = useRights();
+  const permissions = usePermissions();
   const remove = () => askToRemove("user", name, "Its roles, ACLs and sessions are removed too.", () => call("Users/Remove", { name }));
   return (
     <>
-      <button onClick={() => editGrant(name, { label: rights.neededLabels("ADMINISTRATOR")[0] })}>Add role</button>
-      {rights.has("ADMINISTRATOR") && (
+      <button onClick={() => editGrant(name, { label: permissions.neededLabels("ADMINISTRATOR")[0] })}>Add role</button>
+      {permissions.has("ADMINISTRATOR") && (
         <>
           <button onClick={() => setPassword(name)}>Set password</button>
           <button class="destructive" onClick={remove}>

@@ -5,7 +5,7 @@ import { Check, type Entries, Field } from "../parts/Form";
 import { words } from "../text/format";
 
 export function describeGrant(grant: Grant): string {
-  const extras = (["shell", "screens", "secrets"] as const).filter((right) => grant[right]);
+  const extras = (["shell", "screens", "secrets"] as const).filter((permission) => grant[permission]);
   return `${words(grant.role ?? "NONE")} of ${grant.label ?? "the cluster"}${extras.length ? `, with ${extras.join(", ")}` : ""}`;
 }
 

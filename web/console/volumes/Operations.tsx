@@ -1,7 +1,8 @@
-import type { BackupSchedule, VolumeOperation, VolumeOperation_State } from "@contracts";
+import type { BackupSchedule, BackupScheduleList, VolumeOperation, VolumeOperation_State } from "@contracts";
 import { call } from "../api/client";
-import { useWatch } from "../api/watch";
+import { useWatch, type Watched } from "../api/watch";
 import { ask } from "../frame/Dialog";
+import { pathTo } from "../frame/route";
 import { swarmctl } from "../parts/Command";
 import { TableCard } from "../parts/List";
 import { State, type Tone } from "../parts/State";
@@ -35,8 +36,15 @@ export function OperationState({ operation: { state = "QUEUED", error, step, war
   );
 }
 
-export function Backups() {
-  const schedules = useWatch("VolumeOperations/ListSchedules", {});
+/** The stack, if the schedule is that of one. */
+export const stackOf = ({ volume = "" }: BackupSchedule): string | undefined => /^_stack\.(.+)/.exec(volume)?.[1];
+
+function Subject({ schedule }: { schedule: BackupSchedule }) {
+  const stack = stackOf(schedule);
+  return stack ? <a href={pathTo("stacks", stack, "backups")}>stack {stack}</a> : <>{schedule.volume}</>;
+}
+
+export function Backups({ schedules }: { schedules: Watched<BackupScheduleList> }) {
   return (
     <TableCard
       title="Backup schedules"
@@ -44,8 +52,16 @@ export function Backups() {
       rows={schedules.response?.schedules}
       keyOf={(schedule) => schedule.volume}
       empty="Nothing is backed up on a schedule."
+      guide="operating/stack-backups"
       columns={[
-        ["Volume", (schedule) => <Detailed detail={schedule.location}>{schedule.volume}</Detailed>],
+        [
+          "Of",
+          (schedule) => (
+            <Detailed detail={schedule.location}>
+              <Subject schedule={schedule} />
+            </Detailed>
+          ),
+        ],
         [
           "Schedule",
           (schedule) => (

@@ -7,11 +7,11 @@ import { Field, NewPasswordFields } from "../parts/Form";
 import { Card } from "../parts/Layout";
 import { Table } from "../parts/Table";
 import { NOTHING, visible } from "../text/format";
-import { useRights } from "../users/permissions";
+import { usePermissions } from "../users/permissions";
 
 /** Where stacks are backed up to. A leader of an earlier release has none. */
 export function Repositories() {
-  const canChange = useRights().has("ADMINISTRATOR");
+  const canChange = usePermissions().has("ADMINISTRATOR");
   const list = useWatch("BackupRepositories/List", {}).response;
   if (!list) return null;
   return (
@@ -19,6 +19,7 @@ export function Repositories() {
       <Table
         rows={list.repositories}
         keyOf={(named) => named.name}
+        guide="operating/stack-backups"
         empty="There are none. A compose file names its repository under x-skep.backup."
         columns={[
           ["Name", (named) => named.name],

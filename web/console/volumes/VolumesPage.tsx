@@ -1,28 +1,32 @@
-import type { LocalVolumeCopy } from "@contracts";
+import type { BackupSchedule, LocalVolumeCopy } from "@contracts";
 import { call } from "../api/client";
 import { fail } from "../api/errors";
-import { useWatch } from "../api/watch";
+import { useSettled, useWatch } from "../api/watch";
 import { ask } from "../frame/Dialog";
-import { NodeLink } from "../frame/Links";
 import { useQuery } from "../frame/query";
+import { pathTo } from "../frame/route";
 import { NodeField } from "../nodes/change";
 import { Command, swarmctl } from "../parts/Command";
-import { Field } from "../parts/Form";
-import { Chips, Page } from "../parts/Layout";
+import { Field, Search } from "../parts/Form";
+import { Page } from "../parts/Layout";
 import { TableCard } from "../parts/List";
-import { State } from "../parts/State";
-import { Detailed } from "../parts/Table";
 import { Ago } from "../parts/Time";
-import { words } from "../text/format";
-import { useRights } from "../users/permissions";
-import { Backups, Operations } from "./Operations";
+import { usePermissions } from "../users/permissions";
+import { copiesOf, type Copy, COPY_COLUMNS, isLost, needsRestore } from "./copies";
+import { Backups, Operations, stackOf } from "./Operations";
 import { Repositories } from "./Repositories";
 
 export function VolumesPage() {
   const [after, setAfter] = useQuery("after");
-  const volumes = useWatch("Volumes/List", { after });
+  const [search, setSearch] = useQuery("search");
+  const volumes = useWatch("Volumes/List", { after, search: useSettled(search) || undefined });
+  const schedules = useWatch("VolumeOperations/ListSchedules", {});
   const { next } = volumes.response ?? {};
-  const canChange = useRights().has("OPERATOR");
+  const canChange = usePermissions().has("OPERATOR");
+  function find(text: string) {
+    setSearch(text);
+    setAfter("");
+  }
   return (
     <Page title="Volumes">
       <TableCard
@@ -32,52 +36,24 @@ export function VolumesPage() {
           <>
             {after && <button onClick={() => setAfter("")}>First page</button>}
             {next && <button onClick={() => setAfter(next)}>Next</button>}
+            <Search label="Search in Local volumes" value={search} onChange={find} />
           </>
         }
-        rows={volumes.response?.volumes?.flatMap(({ name = "", operation, copies = [] }) =>
-          copies.map((copy) => ({ name, operation, ...copy })),
-        )}
+        rows={copiesOf(volumes.response?.volumes)}
         keyOf={(copy) => [copy.name, copy.node_id].join()}
-        empty="There are no volumes. A task that mounts a named volume stays on the node that has its data."
+        empty={
+          search
+            ? "Nothing matches the search."
+            : "There are no volumes. A task that mounts a named volume stays on the node that has its data."
+        }
+        guide="concepts/volumes"
         columns={[
-          ["Name", (copy) => copy.name],
-          [
-            "Node",
-            (copy) => (
-              <Detailed detail={words(copy.node_state ?? "")}>
-                <NodeLink id={copy.node_id} name={copy.node_name} />
-              </Detailed>
-            ),
-          ],
-          [
-            "State",
-            (copy) => (
-              <Detailed detail={copy.operation}>
-                <CopyState {...copy} />
-                {needsRestore(copy) && <Command line={restoreCommand(copy)} />}
-              </Detailed>
-            ),
-          ],
-          ["Used by", (copy) => <Chips of={copy.services} />, "extra"],
+          ...COPY_COLUMNS,
           ["Since", (copy) => <Ago time={copy.since} />, "extra"],
-          [
-            "Actions",
-            (copy) =>
-              canChange && (
-                <>
-                  {!copy.released && !needsRestore(copy) && <button onClick={() => move(copy.name)}>Move</button>}
-                  {!copy.services && (
-                    <button class="destructive" onClick={() => remove(copy.name, copy)}>
-                      Remove
-                    </button>
-                  )}
-                </>
-              ),
-            "buttons",
-          ],
+          ["Actions", (copy) => canChange && <Actions copy={copy} schedules={schedules.response?.schedules} />, "buttons"],
         ]}
       />
-      <Backups />
+      <Backups schedules={schedules} />
       <Repositories />
       <Operations canChange={canChange} />
       <Command line="swarmctl volume ls" />
@@ -85,19 +61,44 @@ export function VolumesPage() {
   );
 }
 
-const isLost = (nodeState = "") => ["down", "disconnected", "removed"].includes(nodeState);
+function Actions({ copy, schedules }: { copy: Copy; schedules?: BackupSchedule[] }) {
+  return (
+    <>
+      {needsRestore(copy) && <button onClick={() => recover(copy, schedules)}>Recover</button>}
+      {!copy.released && !needsRestore(copy) && <button onClick={() => move(copy.name)}>Move</button>}
+      {!copy.services && (
+        <button class="destructive" onClick={() => remove(copy.name, copy)}>
+          Remove
+        </button>
+      )}
+    </>
+  );
+}
 
-const needsRestore = ({ released, fault = "", node_state: node }: LocalVolumeCopy) =>
-  !released && (isLost(node) || ["missing", "outdated", "replaced"].includes(fault));
-
-const restoreCommand = ({ name, node_state: node }: LocalVolumeCopy & { name: string }) =>
-  swarmctl("volume", "restore", name, "--replace", ...(isLost(node) ? ["--node", "NODE"] : []));
-
-function CopyState({ incomplete, released, services, fault, node_state: node }: LocalVolumeCopy) {
-  if (fault) return <State tone="bad">{fault}</State>;
-  if (!released && isLost(node)) return <State tone={services ? "bad" : "warning"}>unavailable</State>;
-  if (incomplete) return <State tone="warning">incomplete</State>;
-  return services && !released ? <State tone="good">in use</State> : <State tone="idle">{released ? "released" : "unused"}</State>;
+// The backups of single volumes can read any file of a node, so only swarmctl on a manager has them.
+function recover({ name, node_id: node, node_name: nodeName, node_state: state }: Copy, schedules: BackupSchedule[] = []) {
+  const stacks = schedules.flatMap((schedule) => stackOf(schedule) ?? []).filter((stack) => name.startsWith(`${stack}_`));
+  ask({
+    title: `Recover the volume ${name}`,
+    body: (
+      <>
+        {isLost(state) && <p>Its data is on {nodeName}. If that node returns, the tasks continue with it.</p>}
+        {stacks.map((stack) => (
+          <p key={stack}>
+            Restore it from the <a href={pathTo("stacks", stack, "backups")}>backups of the stack {stack}</a>.
+          </p>
+        ))}
+        <p>If the volume has backups of its own, run this on a manager:</p>
+        <Command line={swarmctl("volume", "restore", name, "--replace", ...(isLost(state) ? ["--node", "NODE"] : []))} />
+        <p>Without a backup, you can release it. Its tasks then start on another node, with an empty volume.</p>
+        <Field label="Type its name to release it" name="name" />
+      </>
+    ),
+    submit: "Release",
+    isDangerous: true,
+    run: (entries) => (entries.text("name") === name ? call("Volumes/Release", { name, node }) : fail(`Expected ${name}.`)),
+    done: `Released ${name}.`,
+  });
 }
 
 const move = (volume: string) =>

@@ -29,6 +29,7 @@ internal static class DeploymentText
                     StepState.Waiting => WaitOf(shown.Step, stored, applied),
                     _ => shown.Step.Message,
                 },
+                DependsOn = { DependenciesOf(shown.Step, stored) },
             }),
         ];
         Deployment shown = Summary(stored);
@@ -82,6 +83,19 @@ internal static class DeploymentText
     private static IEnumerable<(int Index, StoredStep Step)> ShownSteps(StoredDeployment stored) => stored.Steps.Index()
         .Where(static s => s.Item is not { Takeover: not null, State: StepState.Done })
         .DistinctBy(static s => s.Item.Service);
+
+    // The order of a takeover is not in the file.
+    private static IEnumerable<StackDependency> DependenciesOf(StoredStep step, StoredDeployment stored) =>
+        from dependency in step.DependsOn
+        let other = stored.Steps[(int)dependency.Step]
+        where step.Takeover is null && step.Action != PlannedObject.Types.Action.Remove && other.Takeover is null
+        select new StackDependency
+        {
+            Service = other.Service,
+            Condition = dependency.Condition,
+            Optional = dependency.Optional,
+            Restart = dependency.Restart,
+        };
 
     private static bool IsStuck(StoredDeployment stored) => stored.Steps.Any(static s => s.IsStuck);
 

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Allocation;
 using Skep.Manager.Control;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.VolumeOperations;
 using Skep.Specs.Stacks;
 using Skep.Store;
@@ -16,7 +17,7 @@ namespace Skep.Manager.Stacks;
 /// </summary>
 internal static class StackRemoval
 {
-    public static async Task<RemoveStackResponse> RunAsync(ClusterStore store, RemoveStackRequest request)
+    public static async Task<RemoveStackResponse> RunAsync(ClusterStore store, RemoveStackRequest request, ChangeAuthor author)
     {
         IStoreLists all = store.CaptureLists();
         StoredDeployment? deployment = store.Read(view => StoredDeployments.Find(view, request.Name));
@@ -45,11 +46,12 @@ internal static class StackRemoval
         });
         await StackSweeper.RemoveSpecsAsync(store, CancellationToken.None);
         List<Service> services = [.. members.OfType<Service>()];
-        await store.BatchAsync(services, static (tx, service) =>
+        await store.BatchAsync(services, (tx, service) =>
         {
             if (tx.Get<Service>(service.Id) is not null)
             {
                 tx.Remove<Service>(service.Id);
+                ServiceRevisions.RecordRemoval(tx, service.Id, author);
             }
         });
 

@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Pins;
+using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -24,6 +25,18 @@ internal static class StackVolumes
         .SelectMany(static s => MountsOf(s.Spec))
         .Where(m => m.VolumeOptions?.Labels.GetValueOrDefault(StackLabels.Namespace) == stack)
         .Select(static m => m.Source).Distinct().Order(StringComparer.Ordinal);
+
+    /// <summary>Where these volumes of a stack are. A caller with a role for a label sees only those that the stack owns.</summary>
+    public static List<LocalVolume> Show(ClusterStore store, GetStackRequest request, List<string> volumes)
+    {
+        List<StoredVolume> records = store.Read(view =>
+        {
+            StackAccess stack = SharedKinds.AccessOf(view, request.Name);
+            return volumes.Where(name => request.AnyLabel.Count == 0 || (stack.Covers(request.AnyLabel) && stack.Owns(name)))
+                .Select(name => StoredVolumes.Find(view, name)).OfType<StoredVolume>().ToList();
+        });
+        return records.Count == 0 ? [] : records.ConvertAll(new VolumeView(store.CaptureLists()).Show);
+    }
 
     /// <summary>Another service than these, existing or removed, whose data a volume may hold; null if there is none.</summary>
     public static string? OtherUser(IStoreView view, string volume, IEnumerable<Service> services) =>

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Listing;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Pins;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Volumes;
@@ -73,11 +74,14 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         }
         WhySnapshot cluster = why.Digest.Snapshot();
         var explainer = new ServiceExplainer(cluster);
+        List<string> volumes = [.. StackVolumes.Declared(request.Name, services.Select(static s => s.Service))];
         return Task.FromResult(new GetStackResponse
         {
             Services = { services.OrderBy(static s => s.Name, StringComparer.Ordinal).Select(s => ServiceList.Row(s, explainer)) },
             Deployment = deployment is null ? null : DeploymentText.Of(deployment, step => StepProgress.Of(step, cluster)),
-            Volumes = { StackVolumes.Declared(request.Name, services.Select(static s => s.Service)) },
+            Summary = RowOf(request.Name, services, deployment),
+            Volumes = { volumes },
+            LocalVolumes = { StackVolumes.Show(store, request, volumes) },
             Pending = { new StopOrder(services.ConvertAll(static s => s.Service), deployment, cluster).Describe() },
         });
     }
@@ -126,17 +130,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
             .Union(deployments.Values.Where(static d => d.State == Deployment.Types.State.Running).Select(static d => d.Stack));
         return Task.FromResult(new ListStacksResponse
         {
-            Stacks =
-            {
-                names.Order(StringComparer.Ordinal).Select(name => new StackRow
-                {
-                    Name = name,
-                    Services = (uint)services[name].Count(),
-                    ReadyServices = (uint)services[name].Count(static s => s.HasConverged),
-                    StoppedServices = (uint)services[name].Count(static s => s.Service.Spec.IsStopped()),
-                    Deployment = deployments.TryGetValue(name, out StoredDeployment? stored) ? DeploymentText.Summary(stored) : null,
-                }),
-            },
+            Stacks = { names.Order(StringComparer.Ordinal).Select(n => RowOf(n, [.. services[n]], deployments.GetValueOrDefault(n))) },
         });
     }
 
@@ -146,7 +140,8 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         {
             throw Refusal.Invalid("stack name must be provided");
         }
-        RemoveStackResponse response = await ChangeAsync(() => StackRemoval.RunAsync(store, request), context.CancellationToken);
+        var author = new ChangeAuthor(Principal.Of(context).Author);
+        RemoveStackResponse response = await ChangeAsync(() => StackRemoval.RunAsync(store, request, author), context.CancellationToken);
         string name = UserText.Short(request.Name);
         StackLog.Removed(logger, name);
         return response;
@@ -199,6 +194,16 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     internal StopSequencer NewSequencer() => new(store, why.Digest, time);
 
     internal StackSweeper NewSweeper() => new(store, _gate, time, logger);
+
+    private static StackRow RowOf(string name, List<ServiceDigest> services, StoredDeployment? deployment) => new()
+    {
+        Name = name,
+        Services = (uint)services.Count,
+        ReadyServices = (uint)services.Count(static s => s.HasConverged),
+        FailingServices = (uint)services.Count(static s => s.IsFailing),
+        StoppedServices = (uint)services.Count(static s => s.Service.Spec.IsStopped()),
+        Deployment = deployment is null ? null : DeploymentText.Summary(deployment),
+    };
 
     private static Dictionary<string, string> ClusterImagesOf(StackSpec stack) => stack.Services
         .Select(static s => (Name: s.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.Image, ""), s.Spec.Task?.Container?.Image))

@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Control;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Routes;
@@ -109,6 +110,7 @@ internal static class StepWriter
             if (!isGone)
             {
                 tx.Remove<Service>(step.ServiceId);
+                ServiceRevisions.RecordRemoval(tx, step.ServiceId, new(deployment.Author));
                 StackVolumes.ForgetPredecessor(tx, stored!);
             }
             (step.State, step.Message) = (State.Done, "removed");

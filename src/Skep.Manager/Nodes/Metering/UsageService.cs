@@ -24,6 +24,9 @@ public sealed class UsageService : Usage.UsageBase
     /// <summary>All rows of a kind, for metrics; empty unless this manager is the leader.</summary>
     public IReadOnlyList<UsageRow> Rows(UsageTopRequest.Types.By by) => _kept()?.Rows(by) ?? [];
 
+    /// <summary>Whether a node has reported a data plane recently; false unless this manager is the leader.</summary>
+    internal bool HasDataPlane(Node node) => _kept()?.Latest.DataPlaneOf(node) is not null;
+
     public override Task<UsageReportResponse> Report(UsageReport request, ServerCallContext context)
     {
         if (request.Tasks.Count > UsageLimits.MaxTasks)

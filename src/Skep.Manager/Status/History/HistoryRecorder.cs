@@ -130,8 +130,9 @@ internal sealed class HistoryRecorder(HistoryLog log, Func<string, Node?> nodeOf
         log.Add(change.Object.Id, row);
     }
 
-    // Whatever changes a spec writes the service's revisions in the same transaction.
-    private static string AuthorIn(StoreCommit commit, string serviceId) => commit.Changes.Select(static c => c.Object).OfType<Resource>()
+    // Whatever changes a spec or removes a service writes its revisions in the same transaction.
+    private static string AuthorIn(StoreCommit commit, string serviceId) => commit.Changes
+        .Where(static c => c.Kind != StoreChangeKind.Remove).Select(static c => c.Object).OfType<Resource>()
         .Where(resource => ServiceRevisions.Stored.KeyOf(resource) == serviceId)
         .Select(static resource => ServiceRevisions.Stored.Read(resource)!.Value.Value.ChangedBy).LastOrDefault("");
 

@@ -3,7 +3,9 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Health;
 using Skep.Manager.History;
+using Skep.Manager.Metering;
 using Skep.Manager.Why;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 
@@ -20,11 +22,14 @@ public sealed class ListsService : Lists.ListsBase
     internal ListsService(ClusterStore store, ClusterDigest digest, NodeHealthService health, ChangeHistory history) =>
         (_store, _digest, _health, _history) = (store, digest, health, history);
 
+    /// <summary>Knows nothing unless this manager is the leader.</summary>
+    internal UsageService Usage { get => field ??= new(_store, static () => null); init; }
+
     /// <summary>The name, state and counts of every service, for metrics.</summary>
     public IReadOnlyList<ServiceRow> ServiceCounts() => _digest.Services(static _ => true).ConvertAll(ServiceList.Counts);
 
     public override Task<ServiceRows> Services(ServiceRowsRequest request, ServerCallContext context) =>
-        Task.FromResult(ServiceList.Of(request, _digest));
+        Task.FromResult(ServiceList.Of(request, _digest, () => Usage.Rows(UsageTopRequest.Types.By.Service)));
 
     public override Task<TaskCountsResponse> Counts(TaskCountsRequest request, ServerCallContext context)
     {
@@ -41,9 +46,9 @@ public sealed class ListsService : Lists.ListsBase
     public override Task<NodeRows> Nodes(NodeRowsRequest request, ServerCallContext context)
     {
         NodeRows page = NodeList.Of(request, _digest.Nodes(), _health);
-        foreach (NodeRow row in request.WithTasks ? page.Rows : [])
+        if (request.WithTasks)
         {
-            row.TaskMarks.Add(TaskList.Marks(_store.Read(view => view.TasksByNode(row.Id).ToArray())));
+            AddTaskMarks(page);
         }
         return Task.FromResult(page);
     }
@@ -62,4 +67,34 @@ public sealed class ListsService : Lists.ListsBase
 
     public override Task<HistoryRows> History(HistoryRequest request, ServerCallContext context) =>
         Task.FromResult(_history.Read(request));
+
+    public override Task<EnabledSubsystems> Subsystems(SubsystemsRequest request, ServerCallContext context)
+    {
+        List<Node> nodes = [.. _store.CaptureLists().List<Node>()];
+        return Task.FromResult(new EnabledSubsystems
+        {
+            Streams = IsAdvertised(BuiltInService.Streams.EngineLabel),
+            Coordination = IsAdvertised(BuiltInService.Coordination.EngineLabel),
+            Offers = IsAdvertised(NodeTraits.OffersLabel),
+            DataPlane = nodes.Exists(Usage.HasDataPlane),
+        });
+
+        bool IsAdvertised(string label) => nodes.Exists(node => node.Description?.Engine?.Labels.ContainsKey(label) == true);
+    }
+
+    private void AddTaskMarks(NodeRows page)
+    {
+        foreach (NodeRow row in page.Rows)
+        {
+            row.TaskMarks.Add(TaskList.Marks(_store.Read(view => view.TasksByNode(row.Id).ToArray())));
+        }
+        ILookup<string, TaskMark> marks = page.Rows.SelectMany(static row => row.TaskMarks).ToLookup(static mark => mark.ServiceId);
+        foreach (ServiceDigest service in _digest.Services(s => marks.Contains(s.Id)))
+        {
+            foreach (TaskMark mark in marks[service.Service.Id])
+            {
+                mark.ServiceState = service.State;
+            }
+        }
+    }
 }

@@ -8,8 +8,11 @@ namespace Skep.Manager.Listing;
 internal static class ServiceList
 {
     /// <summary>One page. Only its services are explained.</summary>
-    public static ServiceRows Of(ServiceRowsRequest request, ClusterDigest digest)
+    /// <param name="usage">Returns what the services use. It is called only to sort by that.</param>
+    public static ServiceRows Of(ServiceRowsRequest request, ClusterDigest digest, Func<IReadOnlyList<UsageRow>> usage)
     {
+        var used = new Lazy<Dictionary<string, UsageFigures?>>(
+            () => usage().ToDictionary(static row => row.Id, static UsageFigures? (row) => row.Used));
         var paging = new Paging(request.Search, request.Offset, request.Limit);
         var scope = new LabelScope(request.AnyLabel);
         List<ServiceDigest> found = digest
@@ -26,6 +29,8 @@ internal static class ServiceList
             ("tasks", static s => s.Count.RunningTasks),
             ("failures", static s => s.Failures),
             ("image", static s => RowParts.ImageOf(s.Service.Spec.Task)),
+            ("cpu", s => used.Value.GetValueOrDefault(s.Service.Id)?.CpuCores ?? 0),
+            ("memory", s => used.Value.GetValueOrDefault(s.Service.Id)?.MemoryBytes ?? 0),
             ("updated", static s => s.Service.Meta.UpdatedAt?.ToDateTimeOffset()));
         sorted = sorted.OrderBy(s => request.ByStack ? StackLabels.StackOf(s.Service.Spec.Annotations) : null, StringComparer.Ordinal);
         var explainer = new ServiceExplainer(digest.Snapshot());

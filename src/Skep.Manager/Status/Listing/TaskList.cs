@@ -3,12 +3,13 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Why;
 using Skep.Scheduling;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
 namespace Skep.Manager.Listing;
 
-/// <summary>The list of the tasks of a service or a node.</summary>
+/// <summary>The list of the tasks of a service, a stack or a node.</summary>
 internal static class TaskList
 {
     private const int MaxMarks = 48;
@@ -51,7 +52,12 @@ internal static class TaskList
         { TaskId.Length: > 0 } => view.Get<SwarmTask>(request.TaskId) is { } task ? [task] : [],
         { NodeId.Length: > 0 } => [.. view.TasksByNode(request.NodeId)],
         { ServiceId.Length: > 0 } => [.. view.TasksByService(request.ServiceId)],
-        _ => throw Refusal.Invalid("service_id, node_id or task_id must be provided"),
+        { Stack.Length: > 0 } =>
+        [
+            .. view.List<Service>().Where(s => StackLabels.StackOf(s.Spec?.Annotations) == request.Stack)
+                .SelectMany(s => view.TasksByService(s.Id)),
+        ],
+        _ => throw Refusal.Invalid("service_id, node_id, task_id or stack must be provided"),
     };
 
     private static bool IsRequested(TaskRowsRequest request, SwarmTask task) =>

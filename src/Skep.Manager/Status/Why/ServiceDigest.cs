@@ -19,6 +19,9 @@ internal sealed record ServiceDigest(Service Service, RowState State, TaskCounts
     /// <summary>Whether it should serve, and no task runs.</summary>
     public bool IsDown { get; init; }
 
+    /// <summary>Whether it fails, crashes, or is down for another reason than starting.</summary>
+    public bool IsFailing => Rank <= 1;
+
     /// <summary>How many of its tasks have ever failed or were rejected.</summary>
     public ulong Failures { get; init; }
 

@@ -40,10 +40,11 @@ public sealed partial class VolumesService(
     {
         IStoreLists all = store.CaptureLists();
         var view = new VolumeView(all);
+        var search = new Paging(request.Search, 0, 0);
         List<StoredVolume> page =
         [
             .. StoredVolumes.Kind.All(all).Select(static stored => stored.Value)
-                .Where(v => string.CompareOrdinal(v.Name, request.After) > 0)
+                .Where(v => string.CompareOrdinal(v.Name, request.After) > 0 && search.Matches(v.Name))
                 .OrderBy(static v => v.Name, StringComparer.Ordinal).Take(PageSize),
         ];
         return Task.FromResult(new ListLocalVolumesResponse

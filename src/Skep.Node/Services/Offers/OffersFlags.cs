@@ -1,4 +1,5 @@
 using System.Net;
+using Skep.Api;
 using Skep.Node.Addresses;
 
 namespace Skep.Node.Services.Offers;
@@ -6,9 +7,6 @@ namespace Skep.Node.Services.Offers;
 /// <summary>The flags of the Mesos-compatible API.</summary>
 internal static class OffersFlags
 {
-    /// <summary>The engine label with the address at which a node serves frameworks.</summary>
-    public const string Label = "skep.offers";
-
     public static readonly ListenerFlags Listener = ListenerFlags.WithExplicitTls(
         "--offers",
         5050,
@@ -19,7 +17,7 @@ internal static class OffersFlags
         "Offers (Mesos)", [.. Listener.All], static f => Listener.Check(f), static f => Listener.Ports(f, isForManagersOnly: true))
     {
         Labels = static node => Listener.Listen(node.ServiceFlags) is { } listen && HostOf(listen, node) is var host
-            ? [KeyValuePair.Create(Label, $"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{listen.Port}")]
+            ? [new(NodeTraits.OffersLabel, $"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{listen.Port}")]
             : [],
     };
 

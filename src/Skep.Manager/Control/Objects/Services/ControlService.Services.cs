@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Manager.Orchestration.Revisions;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Validation;
@@ -72,7 +73,13 @@ public sealed partial class ControlService
         {
             throw Refusal.Invalid();
         }
-        await WriteAsync(tx => tx.Remove<Service>(request.ServiceId), context);
+        await WriteAsync(
+            tx =>
+            {
+                tx.Remove<Service>(request.ServiceId);
+                ServiceRevisions.RecordRemoval(tx, request.ServiceId, new(Principal.Of(context).Author));
+            },
+            context);
         LogChange("service", request.ServiceId, request.ServiceId, "removed");
         return new RemoveServiceResponse();
     }

@@ -78,6 +78,16 @@ internal static class ServiceRevisions
         return restores;
     }
 
+    /// <summary>Records who removes a service. The history reads that from the transaction; the record is swept afterwards.</summary>
+    public static void RecordRemoval(WriteTransaction tx, string serviceId, ChangeAuthor author)
+    {
+        if (Stored.Find(tx, serviceId) is { } record)
+        {
+            record.ChangedBy = author.Name;
+            Stored.Put(tx, serviceId, record);
+        }
+    }
+
     /// <summary>The record with the present spec and its present state. The caller stores it.</summary>
     public static StoredRevisions CatchUp(WriteTransaction tx, Service service, DateTimeOffset now)
     {

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Routing.Claims;
+using Skep.Specs;
 using Skep.Specs.Routes;
 using Skep.V1;
 
@@ -99,6 +100,7 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
     {
         ServiceId = service.Id,
         ServiceName = service.Spec.Annotations.Name,
+        Stack = StackLabels.StackOf(service.Spec.Annotations) ?? "",
         Route = WithoutUsers(route),
         ServingTasks = (uint)facts.TasksOf(service, route.Port).Count(static t => t.Serving),
         Certificate = facts.CertificateOf(service, route),

@@ -75,9 +75,9 @@ add_licences() {
     cat $novnc/{LICENSE.txt,vendor/pako/LICENSE}
   } >"$directory/libraries/novnc"
   # The console's libraries come from npm, too.
-  for package in preact uplot modern-tar @xterm/xterm @xterm/addon-fit; do
-    source=web/node_modules/$package
-    [ ! -e "$source" ] || { echo "$package"; cat "$source/LICENSE"; } >"$directory/libraries/${package#*/}"
+  for source in web/node_modules/{preact,uplot,modern-tar,marked,crelt,style-mod,w3c-keyname,@{xterm,codemirror,lezer,marijn}/*}; do
+    package=${source#web/node_modules/}
+    [ ! -e "$source" ] || { echo "$package"; cat "$source/LICENSE"; } >"$directory/libraries/$(tr / - <<<"${package#@}")"
   done
 }
 

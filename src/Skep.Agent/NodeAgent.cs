@@ -126,7 +126,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
         _description = await _describer.DescribeAsync(ct);
         using var displays = new TaskDisplays(Path.Combine(options.Directory, "displays"), options.Time, logger);
         await using KeptLogs? logs = options.LogRetention is { } retention
-            ? new(Path.Combine(options.Directory, "logs"), retention, options.ExportLogs, options.Time, logger)
+            ? new(Path.Combine(options.Directory, "logs"), retention, options.ExportLogs, _health.SetLogFailure, options.Time, logger)
             : null;
         await using var worker = new Worker(store, executor, _reports, displays, endpoints, () => _description, options.Time, logger)
         {

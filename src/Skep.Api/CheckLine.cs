@@ -8,6 +8,9 @@ public static class CheckLine
     /// <summary>The name of the finding with which a node reports a disk that is nearly full.</summary>
     public const string FullDisk = "full-disk";
 
+    /// <summary>The name of the finding with which a node reports that it cannot keep the logs of tasks.</summary>
+    public const string TaskLogs = "task-logs";
+
     /// <summary>The name of the findings with which a node reports problems of its overlay networks and published ports.</summary>
     public const string Network = "network";
 

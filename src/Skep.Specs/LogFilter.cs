@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
-using Skep.Api;
+using Skep.Specs.Patterns;
 using Skep.V1;
 
 namespace Skep.Specs;
@@ -17,17 +17,19 @@ public sealed class LogFilter
     private const int MaxStackChars = 1_024;
     private const long NanosPerSecond = 1_000_000_000;
 
-    // Matching takes linear time, but a large pattern has a large factor.
-    private static readonly TimeSpan LineTimeout = TimeSpan.FromSeconds(2);
-
-    private readonly Regex? _pattern;
+    private readonly LinePattern? _pattern;
 
     /// <exception cref="FormatException">The pattern is invalid.</exception>
     public LogFilter(LogQuery query)
     {
         Since = query.Since is { } since ? NanosOf(since) : long.MinValue;
         Until = query.Until is { } until ? NanosOf(until) : long.MaxValue;
-        _pattern = query.Pattern.Length > 0 ? Compile(query.Pattern, query.IgnoreCase) : null;
+        _pattern = query.Pattern.Length switch
+        {
+            0 => null,
+            <= MaxPatternChars => new(query.Pattern, query.IgnoreCase),
+            var length => throw new FormatException($"the pattern has {length} characters, and the limit is {MaxPatternChars}"),
+        };
     }
 
     public long Since { get; }
@@ -79,29 +81,6 @@ public sealed class LogFilter
             {
                 ArrayPool<char>.Shared.Return(rented);
             }
-        }
-    }
-
-    private static Regex Compile(string pattern, bool ignoresCase)
-    {
-        if (pattern.Length > MaxPatternChars)
-        {
-            throw new FormatException($"the pattern has {pattern.Length} characters, and the limit is {MaxPatternChars}");
-        }
-        RegexOptions options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
-        string shown = UserText.Quote(UserText.Short(pattern));
-        try
-        {
-            return new(pattern, ignoresCase ? options | RegexOptions.IgnoreCase : options, LineTimeout);
-        }
-        catch (RegexParseException e)
-        {
-            throw new FormatException(
-                $"invalid pattern {shown} at character {e.Offset}: expected a regular expression; put \\ before a literal ( [ + * or ?", e);
-        }
-        catch (NotSupportedException e)
-        {
-            throw new FormatException($"unsupported pattern {shown}: it has a backreference or a lookaround, or repeats too much", e);
         }
     }
 }

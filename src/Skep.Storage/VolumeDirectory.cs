@@ -75,6 +75,20 @@ public sealed class VolumeDirectory
         Directory.CreateDirectory(Staging, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
+    /// <exception cref="IOException"><see cref="Stage"/> would not accept this much data.</exception>
+    public void CheckSpace(long sizeBytes)
+    {
+        if (!HasSpaceFor(sizeBytes))
+        {
+            var disk = new DriveInfo(Parent);
+            long reserve = ReserveOf(disk);
+            throw new IOException(
+                $"not enough disk space for {(sizeBytes > 0 ? ByteSizes.Format(sizeBytes) : "the data")} in {Parent}: "
+                + $"{ByteSizes.Format(disk.AvailableFreeSpace)} is free, and {ByteSizes.Format(reserve)} must remain. Free some space, "
+                + "or choose another node");
+        }
+    }
+
     /// <summary>Whether <see cref="Stage"/> would accept this much data.</summary>
     public bool HasSpaceFor(long sizeBytes)
     {
@@ -191,17 +205,4 @@ public sealed class VolumeDirectory
     }
 
     private static long ReserveOf(DriveInfo disk) => Math.Min(disk.TotalSize / 20, MaxReserveBytes);
-
-    private void CheckSpace(long sizeBytes)
-    {
-        if (!HasSpaceFor(sizeBytes))
-        {
-            var disk = new DriveInfo(Parent);
-            long reserve = ReserveOf(disk);
-            throw new IOException(
-                $"not enough disk space for {(sizeBytes > 0 ? ByteSizes.Format(sizeBytes) : "the data")} in {Parent}: "
-                + $"{ByteSizes.Format(disk.AvailableFreeSpace)} is free, and {ByteSizes.Format(reserve)} must remain. Free some space, "
-                + "or choose another node");
-        }
-    }
 }

@@ -29,7 +29,9 @@ internal static class LogConnection
             await (worker.Logs?.UntilFinishedAsync(IsSelected, ct) ?? Task.CompletedTask);
             List<LogSegment> segments = worker.Logs is { } logs ? await logs.Archive.ListAsync(services, ct) : [];
             var search = new LogSearch(request.Query ?? new(), lines => responses.WriteAsync(new() { LogLines = lines }, ct), time, ct);
-            return new() { Error = await search.RunAsync(segments.FindAll(segment => IsSelected(segment.Source)), live) ?? "" };
+            string? problem = await search.RunAsync(segments.FindAll(segment => IsSelected(segment.Source)), live);
+            problem ??= worker.Logs?.Archive.IsFailing == true ? "it cannot keep logs at present; see swarmctl cluster status" : "";
+            return new() { Error = problem };
         }
         catch (TimeoutException e)
         {

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Executors;
+using Skep.Specs;
 using Skep.Specs.Labels;
 
 namespace Skep.Agent.Logs;
@@ -13,10 +15,15 @@ public delegate void LogExport(SwarmTask task, LogStream stream, long time, Read
 /// <summary>Runs a <see cref="LogCollector"/> for each task of a service that has started.</summary>
 internal sealed class KeptLogs : IAsyncDisposable
 {
+    private const int MaxUnmarkedLosses = 1_000;
+
     // A frozen engine must not keep a task from being removed.
     private static readonly TimeSpan FinishTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan SearchDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MarkInterval = TimeSpan.FromSeconds(10);
 
+    // The lines that say which removed tasks lack their end. They wait until the disk takes them.
+    private readonly ConcurrentQueue<(LogSource Source, byte[] Record)> _losses = new();
     private readonly ConcurrentDictionary<string, Collecting> _tasks = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _starting = new();
@@ -25,11 +32,13 @@ internal sealed class KeptLogs : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly Task _maintaining;
 
-    public KeptLogs(string directory, LogRetention retention, LogExport? export, TimeProvider time, ILogger logger)
+    /// <param name="onFailure">As <see cref="LogArchive.OnFailure"/>.</param>
+    public KeptLogs(
+        string directory, LogRetention retention, LogExport? export, Action<string?> onFailure, TimeProvider time, ILogger logger)
     {
         (_export, _time, _logger) = (export, time, logger);
-        Archive = new(directory, retention, time, logger);
-        _maintaining = Archive.MaintainAsync(_stopping.Token);
+        Archive = new(directory, retention, time, logger) { OnFailure = onFailure };
+        _maintaining = Task.WhenAll(Archive.MaintainAsync(_stopping.Token), MarkLossesAsync(_stopping.Token));
     }
 
     public LogArchive Archive { get; }
@@ -78,6 +87,7 @@ internal sealed class KeptLogs : IAsyncDisposable
         if ((!collecting.Running.IsCompletedSuccessfully || collecting.Collector.LacksEnd) && !_stopping.IsCancellationRequested)
         {
             ArchiveLog.Unfinished(_logger, taskId);
+            NoteLoss(collecting.Collector.Source);
         }
         await cancellation.CancelAsync();
         await collecting.Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -105,6 +115,33 @@ internal sealed class KeptLogs : IAsyncDisposable
         await StopAsync();
         Archive.Dispose();
         _stopping.Dispose();
+    }
+
+    private void NoteLoss(LogSource source)
+    {
+        byte[] text = "skep: the last lines of this task may be missing, because it was removed before they were kept\n"u8.ToArray();
+        byte[] record = new byte[LogRecords.HeaderBytes + text.Length];
+        LogRecords.Write(record, new(LogFilter.NanosOf(_time.GetUtcNow().ToTimestamp()), LineKind.Gap, text));
+        if (_losses.Count < MaxUnmarkedLosses)
+        {
+            _losses.Enqueue((source, record));
+        }
+    }
+
+    private async Task MarkLossesAsync(CancellationToken ct)
+    {
+        while (true)
+        {
+            await Task.Delay(MarkInterval, _time, ct);
+            foreach ((LogSource source, byte[] record) in _losses)
+            {
+                if (!await Archive.TryAppendAsync(source, record, ct))
+                {
+                    break;
+                }
+                _losses.TryDequeue(out _);
+            }
+        }
     }
 
     private void Export(SwarmTask task, LogLine line) =>

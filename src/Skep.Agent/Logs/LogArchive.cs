@@ -29,6 +29,12 @@ internal sealed class LogArchive(string directory, LogRetention retention, TimeP
 
     public LogRetention Retention => retention;
 
+    /// <summary>Receives why the archive cannot be written, and null once it can again.</summary>
+    public Action<string?> OnFailure { get; init; } = static _ => { };
+
+    /// <summary>Whether the last write has failed.</summary>
+    public bool IsFailing => Volatile.Read(ref _isFailing);
+
     /// <summary>Deletes what is too old, and follows the free space of the disk, until it is cancelled.</summary>
     public async Task MaintainAsync(CancellationToken ct)
     {
@@ -96,6 +102,7 @@ internal sealed class LogArchive(string directory, LogRetention retention, TimeP
             if (!Interlocked.Exchange(ref _isFailing, true))
             {
                 ArchiveLog.NotWritten(logger, directory, e.Message);
+                OnFailure($"cannot write to {directory}, so logs are deleted with their tasks: {e.Message}");
             }
         }
     }
@@ -121,7 +128,7 @@ internal sealed class LogArchive(string directory, LogRetention retention, TimeP
 
     private void DeleteOutdated()
     {
-        var disk = new DriveInfo(Path.GetDirectoryName(directory)!);
+        var disk = new DriveInfo(Directory.Exists(directory) ? directory : Path.GetDirectoryName(directory)!);
         _budgetBytes = retention.BudgetBytes(disk.TotalSize, disk.AvailableFreeSpace, _index.DiskBytes);
         Delete([.. _index.TakeOlderThan(time.GetUtcNow() - retention.Age), .. _index.TakeExcess(_budgetBytes)]);
     }
@@ -156,6 +163,7 @@ internal sealed class LogArchive(string directory, LogRetention retention, TimeP
         if (Interlocked.Exchange(ref _isFailing, false))
         {
             ArchiveLog.WrittenAgain(logger, directory);
+            OnFailure(null);
         }
     }
 

@@ -42,6 +42,7 @@ internal sealed class LogCollector(
     private readonly long _began = time.GetTimestamp();
     private LogPosition _position;
     private bool _wasTooFast;
+    private bool _hasLogged;
     private volatile bool _isComplete;
     private volatile bool _isFollowing;
     private long _followedSinceNanos;
@@ -63,7 +64,7 @@ internal sealed class LogCollector(
     public bool IsCurrent => _isComplete || (_isFollowing && time.GetElapsedTime(Volatile.Read(ref _backlogSeenAt)) >= BacklogPause);
 
     /// <summary>Whether the task has logged, and the archive lacks the end. Valid after <see cref="RunAsync"/>.</summary>
-    public bool LacksEnd => !_isComplete && !_position.IsStart;
+    public bool LacksEnd => !_isComplete && (_hasLogged || !_position.IsStart);
 
     /// <summary>Makes <see cref="RunAsync"/> read the rest and end.</summary>
     public void NoteEnd() => _ended.TrySetResult();
@@ -213,6 +214,7 @@ internal sealed class LogCollector(
 
         async ValueTask PassAsync(LogLine line)
         {
+            _hasLogged = true;
             if (!overlap.IsNew(line))
             {
                 return;

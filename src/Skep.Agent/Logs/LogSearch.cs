@@ -17,8 +17,10 @@ internal sealed class LogSearch(LogQuery query, Func<TaskLines, Task> send, Time
 {
     private const int MaxBatchBytes = 256 * 1024;
     private const int LineCostBytes = 32;
+    private const int CheckIntervalBytes = 16 * 1024;
 
     private static readonly TimeSpan MaxScanTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxTurnTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RuntimeTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
@@ -165,12 +167,13 @@ internal sealed class LogSearch(LogQuery query, Func<TaskLines, Task> send, Time
     private async Task ScanAsync(LogSegment segment, long before)
     {
         await FlushIfDueAsync();
-        await Turn.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await WaitForTurnAsync();
         try
         {
             _found.Clear();
             LogRecords records = segment.Read(ref _buffer);
             long began = time.GetTimestamp();
+            TimeSpan endOfTurn = _scanTime + MaxTurnTime;
             int bytesSinceCheck = 0;
             foreach (LogLine line in records)
             {
@@ -179,9 +182,13 @@ internal sealed class LogSearch(LogQuery query, Func<TaskLines, Task> send, Time
                     _found.Add(line);
                 }
                 bytesSinceCheck += line.Text.Length + LineCostBytes;
-                if (bytesSinceCheck > MaxBatchBytes)
+                if (bytesSinceCheck > CheckIntervalBytes)
                 {
                     Spend(time.GetElapsedTime(began));
+                    if (_scanTime > endOfTurn)
+                    {
+                        throw new TimeoutException("the pattern is too expensive");
+                    }
                     (began, bytesSinceCheck) = (time.GetTimestamp(), 0);
                 }
             }
@@ -190,6 +197,15 @@ internal sealed class LogSearch(LogQuery query, Func<TaskLines, Task> send, Time
         finally
         {
             Turn.Release();
+        }
+    }
+
+    // The leader gives up on a node that is silent.
+    private async Task WaitForTurnAsync()
+    {
+        while (!await Turn.WaitAsync(HeartbeatInterval, ct).ConfigureAwait(ConfigureAwaitOptions.ForceYielding))
+        {
+            await FlushAsync();
         }
     }
 

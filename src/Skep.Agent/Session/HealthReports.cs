@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Channels;
+using Skep.Api;
 using Skep.Networking.Model;
 using Skep.V1;
 
@@ -15,7 +16,7 @@ internal sealed class HealthReports(TimeProvider time)
 
     private readonly Lock _gate = new();
     private NodeHealthReport? _checks;
-    private IReadOnlyList<CheckFinding> _disks = [];
+    private IReadOnlyList<CheckFinding> _disks = [], _logs = [];
     private IReadOnlyList<NetworkProblem> _network = [], _dataPlane = [];
     private NodeHealthReport? _latest;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -36,6 +37,16 @@ internal sealed class HealthReports(TimeProvider time)
         lock (_gate)
         {
             _disks = findings;
+            Combine();
+        }
+    }
+
+    /// <summary>Sets why the node cannot keep the logs of tasks; null if it can.</summary>
+    public void SetLogFailure(string? reason)
+    {
+        lock (_gate)
+        {
+            _logs = reason is null ? [] : [new() { Name = CheckLine.TaskLogs, Level = CheckFinding.Types.Level.Warning, Text = reason }];
             Combine();
         }
     }
@@ -87,7 +98,7 @@ internal sealed class HealthReports(TimeProvider time)
             new CheckFinding { Name = "network", Level = CheckFinding.Types.Level.Warning, Text = p.Text, ServiceId = p.ServiceId });
 
         // Before the checks have run, an empty report would say that they have passed.
-        NodeHealthReport? report = _checks is null ? null : new() { Findings = { _checks.Findings, _disks, network } };
+        NodeHealthReport? report = _checks is null ? null : new() { Findings = { _checks.Findings, _disks, _logs, network } };
         if (!Equals(report, _latest))
         {
             _latest = report;

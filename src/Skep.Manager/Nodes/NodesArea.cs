@@ -1,3 +1,4 @@
+using Skep.Api;
 using Skep.Identity.Keys;
 using Skep.Manager.Certificates;
 using Skep.Manager.Connections;
@@ -38,7 +39,7 @@ public sealed class NodesArea
         Health = manager.AddService(new NodeHealthService(store, time));
         manager.OnElected(Health.Clear);
         manager.Problems
-            .Add(() => MachineProblems.OfDisks(Health.AllFullDisks()))
+            .Add(() => MachineProblems.OfDisks(Health.DiskFindings(CheckLine.FullDisk), Health.DiskFindings(CheckLine.TaskLogs)))
             .Add(() => MachineProblems.OfNetworks(Health.NetworkFindings()))
             .Add(() => MachineProblems.OfSilentNodes(store.CaptureLists().List<Docker.Swarmkit.V1.Node>()));
 

@@ -19,6 +19,9 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
 
     public string Directory { get; init; } = "/";
 
+    /// <summary>How long restic may use no CPU time at all. It finds a run that hangs, although it reports no progress.</summary>
+    public TimeSpan? IdleTimeout { get; init; }
+
     /// <summary>Writes the input. If that fails, restic is killed before it sees the end of its input.</summary>
     public Func<Stream, CancellationToken, Task> Write { get; init; } = static (_, _) => Task.CompletedTask;
 
@@ -41,7 +44,13 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
                 await Write(process.StandardInput.BaseStream, ending.Token);
                 process.StandardInput.Close();
             }));
-        await process.WaitForExitAsync(CancellationToken.None);
+        Task exited = process.WaitForExitAsync(CancellationToken.None);
+        bool hangs = IdleTimeout is { } limit && await HangsAsync(process, exited, limit);
+        if (hangs)
+        {
+            await timeout.CancelAsync();
+        }
+        await exited;
         if (process.ExitCode != 0)
         {
             await ending.CancelAsync();
@@ -51,8 +60,9 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
         ct.ThrowIfCancellationRequested();
         if (process.ExitCode != 0 && timeout.IsCancellationRequested)
         {
+            string waited = GoDuration.Format(hangs ? IdleTimeout!.Value : Timeout);
             throw new IOException(
-                $"restic {Arguments[0]} made no progress for {GoDuration.Format(Timeout)}; check that {Repository.Location} is reachable"
+                $"restic {Arguments[0]} made no progress for {waited}; check that {Repository.Location} is reachable"
                 + (reason.Length > 0 ? $": {reason}" : ""));
         }
 
@@ -107,9 +117,36 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
         return holder ?? string.Join("; ", lines);
     }
 
+    private static TimeSpan? CpuTimeOf(Process process)
+    {
+        try
+        {
+            return process.TotalProcessorTime;
+        }
+        catch (Exception e) when (e is InvalidOperationException or Win32Exception)
+        {
+            return null; // it has just exited
+        }
+    }
+
     // The first line of an error that is reported as JSON.
     [GeneratedRegex("""^\{.*?"message":"((?:[^"\\]|\\[^n])*)""")]
     private static partial Regex JsonMessage();
+
+    // Returns false when the process exits.
+    private async Task<bool> HangsAsync(Process process, Task exited, TimeSpan limit)
+    {
+        for (TimeSpan? before = null; ;)
+        {
+            await exited.WaitAsync(limit, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            TimeSpan? used = exited.IsCompleted ? null : CpuTimeOf(process);
+            if (used is null || used == before)
+            {
+                return used is not null;
+            }
+            before = used;
+        }
+    }
 
     private Process Start()
     {

@@ -83,7 +83,7 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
     public async Task CheckAsync(string id, CancellationToken ct)
     {
         // In restic 0.14, dump leaves out a directory that it cannot read, and succeeds.
-        await Command(LongTimeout, "ls", "--no-lock", "--no-cache", id).RunAsync(ct);
+        await SilentCommand("ls", "--no-lock", "--no-cache", id).RunAsync(ct);
         try
         {
             await DumpAsync(id, "/", Stream.Null, ct);
@@ -124,7 +124,7 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
         expired = expired.Union(own[Verified].Where(s => further?.Contains(s.Id) == true));
         foreach (string[] ids in own[Unverified].Concat(expired).Select(static s => s.Id).Chunk(1_000))
         {
-            await RunWithLockAsync(Command(LongTimeout, ["forget", "--prune", .. Cache, .. ids]), ct);
+            await RunWithLockAsync(SilentCommand(["forget", "--prune", .. Cache, .. ids]), ct);
         }
     }
 
@@ -172,7 +172,7 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
             return snapshot;
         }
         string[] sparse = (await OutputAsync(["restore", "--help"], ct)).Contains("--sparse", StringComparison.Ordinal) ? ["--sparse"] : [];
-        await Command(LongTimeout, ["restore", snapshot.Id, "--target", volume.Staging, "--verify", "--no-lock", "--no-cache", .. sparse])
+        await SilentCommand(["restore", snapshot.Id, "--target", volume.Staging, "--verify", "--no-lock", "--no-cache", .. sparse])
             .RunAsync(ct);
         volume.AdoptStagedTree();
         return snapshot;
@@ -252,6 +252,8 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
     }
 
     private ResticCommand Command(TimeSpan timeout, params string[] arguments) => new(repository, arguments, timeout, time);
+
+    private ResticCommand SilentCommand(params string[] arguments) => Command(LongTimeout, arguments) with { IdleTimeout = StallTimeout };
 
     private ResticCommand Backup(TimeSpan timeout, params string[] source) =>
         Command(timeout, ["backup", "--json", "--host", clusterId, "--tag", Unverified, .. Cache, .. source]);

@@ -88,7 +88,7 @@ internal static class StopStackCommand
                 throw new UserException($"someone else has {(isStart ? "stopped" : "started")} stack {name} meanwhile");
             }
             List<DeploymentStep> open = [.. stack.Pending.Where(static step => step.State != StepState.Skipped)];
-            IEnumerable<ServiceRow> unready = isStart ? stack.Services.Where(static row => !WhyStackCommand.IsReady(row)) : [];
+            IEnumerable<ServiceRow> unready = isStart ? stack.Services.Where(static row => !HasStarted(row)) : [];
             open.AddRange(unready.ExceptBy(open.ConvertAll(static step => step.Service), static row => row.Name)
                 .Select(static row => new DeploymentStep { Service = row.Name, Message = row.Reason?.Summary ?? "starting" }));
             if (open.Count == 0)
@@ -108,7 +108,14 @@ internal static class StopStackCommand
         }
     }
 
+    // An update may wait for a promotion.
+    private static bool HasStarted(ServiceRow row) => WhyStackCommand.IsReady(row)
+        || (row.State is ServiceRow.Types.State.Updating or ServiceRow.Types.State.Paused && row.RunningTasks >= row.WantedTasks);
+
+    // The counts of a row can be a moment older than the pending steps.
     private static bool WasUndone(GetStackResponse stack, bool isStart) => isStart
-        ? stack.Services.Any(static row => row.Labels.ContainsKey(Skep.Specs.Labels.SkepLabels.Stopped.Name))
-        : stack.Services.Any(static row => row.RunningTasks > 0 && !row.Mode.Contains("job", StringComparison.OrdinalIgnoreCase));
+        ? stack.Services.Any(IsMarked)
+        : stack.Services.Any(static row => row.RunningTasks > 0 && !IsMarked(row) && !row.Mode.Contains("job", StringComparison.Ordinal));
+
+    private static bool IsMarked(ServiceRow row) => row.Labels.ContainsKey(Skep.Specs.Labels.SkepLabels.Stopped.Name);
 }

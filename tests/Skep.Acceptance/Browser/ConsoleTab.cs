@@ -29,11 +29,13 @@ internal sealed class ConsoleTab(IPlaywright driver, IBrowser browser, IPage pag
         Environment.GetEnvironmentVariable("PATH")?.Split(':').Select(directory => Path.Combine(directory, program)).FirstOrDefault(
             File.Exists);
 
-    public static async Task<ConsoleTab> OpenAsync(string url)
+    /// <param name="chromium">A program that starts Chromium, if not the one on the PATH.</param>
+    public static async Task<ConsoleTab> OpenAsync(string url, string? chromium = null)
     {
         Assertions.SetDefaultExpectTimeout(TimeoutMs);
         IPlaywright driver = await Playwright.CreateAsync();
-        IBrowser browser = await driver.Chromium.LaunchAsync(new() { ExecutablePath = OnPath("chromium"), Args = ["--disable-gpu"] });
+        IBrowser browser = await driver.Chromium.LaunchAsync(
+            new() { ExecutablePath = chromium ?? OnPath("chromium"), Args = ["--disable-gpu"] });
         IBrowserContext context = await browser.NewContextAsync(
             new() { ViewportSize = new() { Width = WideScreen, Height = ScreenHeight } });
         context.SetDefaultTimeout(TimeoutMs);
@@ -62,6 +64,24 @@ internal sealed class ConsoleTab(IPlaywright driver, IBrowser browser, IPage pag
         {
             await Link(link).ClickAsync();
         }
+    }
+
+    /// <summary>Clicks the line of an editor that has a text, and types another line in its place. It keeps its indentation.</summary>
+    public async Task ReplaceLineAsync(string editor, string text, string line)
+    {
+        await Field(editor).Locator(".cm-line", new() { HasText = text }).ClickAsync();
+        await page.Keyboard.PressAsync("End");
+        await page.Keyboard.PressAsync("Shift+Home");
+        await page.Keyboard.InsertTextAsync(line);
+    }
+
+    /// <summary>Opens the first result of the search for everything.</summary>
+    public async Task SearchAsync(string text)
+    {
+        await page.Keyboard.PressAsync("Control+k");
+        await Field("Search everything").FillAsync(text);
+        await page.Keyboard.PressAsync("Enter");
+        await Assertions.Expect(Dialog).ToHaveCountAsync(0);
     }
 
     /// <summary>Sends the dialog's form, and waits until the change is made.</summary>

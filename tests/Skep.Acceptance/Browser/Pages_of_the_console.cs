@@ -25,7 +25,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         ("node-1", "shown.1"),
         ("Managers", "leader"),
         ("Pipelines", "There are no pipelines"),
-        ("Frameworks", "No framework"),
+        ("Images", "stores no images"),
         ("Shares", "All shares"),
         ("Volumes", "Backup schedules"),
         ("Alerts", "Nobody is notified"),
@@ -41,7 +41,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         ("Streams", "healthy"),
         ("orders", "In sync"),
         ("Coordination", "zookeeper"),
-        ("Data plane", "Data plane"),
+        ("Guides", "Getting started"),
         ("Users", "this session"),
         ("Audit log", "Create secret"),
         ("Account", "administrator of the cluster"),
@@ -68,7 +68,16 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
             await tab.FollowAsync(link);
             await tab.ShowsAsync(text);
             await tab.IsAccessibleAsync();
-            await Expect(tab.Page.Locator("img, [role=alert]")).ToHaveCountAsync(0);
+            await Expect(tab.Page.Locator("img[src], [role=alert]")).ToHaveCountAsync(0);
+        }
+
+        // Their subsystems are off, so only the search leads to them.
+        foreach (string page in (string[])["Frameworks", "Data plane"])
+        {
+            await Expect(tab.Field("Pages")).Not.ToContainTextAsync(page);
+            await tab.SearchAsync(page);
+            await tab.Heading(page).First.WaitForAsync();
+            await tab.IsAccessibleAsync();
         }
         await c.RemoveAsync("attached");
         await c.RemoveAsync("tour_idle");
@@ -121,7 +130,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         await text.FillAsync(Compose);
         await tab.Field("Load a .env file").SetInputFilesAsync(
             new FilePayload { Name = ".env", MimeType = "text/plain", Buffer = Encoding.Unicode.GetBytes($"\uFEFFKEY={Secret}\r\n") });
-        await Expect(tab.Field("Variables as KEY=VALUE")).ToHaveValueAsync($"KEY={Secret}\n");
+        await Expect(tab.Field("Variables as KEY=VALUE")).ToHaveTextAsync($"KEY={Secret}");
 
         await tab.Button("Plan").ClickAsync();
         await tab.Button("Line 7").ClickAsync();
@@ -145,13 +154,14 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
 
         // The editor opens with what was deployed, and a rollback returns to it.
         await tab.FollowAsync("Edit");
-        await Expect(tab.Field("Variables as KEY=VALUE")).ToHaveValueAsync($"KEY={Secret}\n");
-        await text.FillAsync((await text.InputValueAsync()).Replace("absent:1", "absent:2", StringComparison.Ordinal));
+        await Expect(tab.Field("Variables as KEY=VALUE")).ToHaveTextAsync($"KEY={Secret}");
+        await text.FillAsync(Compose.Replace("imag:", "image:").Replace("absent:1", "absent:2"));
         await tab.Button("Plan").ClickAsync();
         await Expect(tab.Card("Plan for shop")).ToContainTextAsync("absent:2");
         await tab.Button("Deploy").ClickAsync();
         await Expect(tab.Card("Deployment 2")).ToBeVisibleAsync();
         await c.CreateAsync("shop_later", "exec sleep 1000", "--replicas", "0", "--label", "com.docker.stack.namespace=shop");
+        await tab.FollowAsync("History");
         await tab.Button("Roll back to 1").ClickAsync();
         await tab.Button("Prune: also remove the services that were added since").ClickAsync();
         await Expect(tab.Dialog).ToContainTextAsync("--prune");
@@ -263,7 +273,7 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         await tab.LogInAsync("bob");
 
         await Expect(tab.Field("Pages").Locator("a")).ToHaveTextAsync(
-            ["Cluster", "Alerts", "Services", "Stacks", "Pipelines", "Secrets", "Configs", "Networks", "Routes", "Tokens", "Account"]);
+            ["Cluster", "Alerts", "Stacks", "Services", "Images", "Pipelines", "Secrets", "Configs", "Networks", "Routes", "Tokens"]);
         await Expect(tab.Card("Your services").Locator("a")).ToHaveTextAsync(["cart"]);
         await tab.FollowAsync("cart");
         await Expect(tab.Field("Service").Locator("a")).ToHaveTextAsync(["Overview", "Logs", "Revisions", "Spec"]);

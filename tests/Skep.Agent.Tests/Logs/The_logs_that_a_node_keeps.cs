@@ -19,6 +19,7 @@ public sealed class The_logs_that_a_node_keeps : IAsyncDisposable
     private readonly List<string> _exported = [];
     private readonly DateTimeOffset _firstWrite = DateTimeOffset.UtcNow.AddMinutes(-1);
     private KeptLogs _logs;
+    private volatile string? _failure;
 
     public The_logs_that_a_node_keeps() => _logs = Open();
 
@@ -177,6 +178,22 @@ public sealed class The_logs_that_a_node_keeps : IAsyncDisposable
         Assert.Single(_log.Of(8942));
     }
 
+    [Fact]
+    public async Task That_were_lost_to_a_failing_disk_are_reported_and_marked_once_it_works_again()
+    {
+        await File.WriteAllTextAsync(LogDirectory, "in the way");
+        var task = new LoggingTask("web", "t1");
+        task.Write(Now, "line\n");
+        _logs.Observe(task.Running, task);
+        await UntilAsync("the failure is reported", () => _failure is not null);
+        await _logs.FinishAsync("t1");
+
+        File.Delete(LogDirectory);
+        await UntilAsync("the failure has ended", () => _failure is null);
+
+        Assert.StartsWith("skep: the last lines of this task may be missing", Assert.Single(await SearchAsync("web")));
+    }
+
     [Theory]
     [InlineData(100_000, 90_000, 0, 5_000)] // 5 %
     [InlineData(1_000_000, 900_000, 0, 10_240)] // at most 10 GiB
@@ -195,6 +212,7 @@ public sealed class The_logs_that_a_node_keeps : IAsyncDisposable
                 _exported.Add(line.Length < 100 ? System.Text.Encoding.UTF8.GetString(line.Span) : "");
             }
         },
+        reason => _failure = reason,
         _time,
         _log);
 

@@ -211,7 +211,7 @@ public sealed class An_incident
     [Fact]
     public void Of_a_disk_stays_open_while_a_new_leader_awaits_the_reports()
     {
-        Observe(120, [.. MachineProblems.OfDisks([new() { NodeId = "n1", Hostname = "a\nb", Text = "97% used" }])]);
+        Observe(120, [.. MachineProblems.OfDisks([new() { NodeId = "n1", Hostname = "a\nb", Text = "97% used" }], [])]);
         _tracker = new(_now, Ids.New);
         Observe(50);
         Assert.True(Assert.Single(_stored.Values).Incident is { EndedAt: null, Subject: "a b" });

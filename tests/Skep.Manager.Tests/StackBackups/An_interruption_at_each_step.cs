@@ -98,6 +98,20 @@ public sealed class An_interruption_at_each_step : CheckedCluster
         Assert.Empty(Problems);
     });
 
+    [Fact]
+    public Task By_a_removal_is_refused_and_a_removed_stack_leaves_no_problem() => TestThread.StartAsync(() =>
+    {
+        DeployShop();
+        Fail(VolumeStep.Types.Action.CheckUnused, "the disk is gone");
+        VolumeOperation backup = BackUpStack();
+
+        Assert.Contains("stack backups --cancel shop", Refused(() => Await(Stacks.Remove(new() { Name = Shop.Name }, StackCluster.Call))));
+        Assert.NotEmpty(Finish(backup));
+        Assert.NotEmpty(Problems);
+        Await(Stacks.Remove(new() { Name = Shop.Name }, StackCluster.Call));
+        Assert.Empty(Problems);
+    });
+
     protected override void Write()
     {
         foreach (string node in Writers.Select(static task => task.NodeId))
@@ -194,6 +208,7 @@ public sealed class An_interruption_at_each_step : CheckedCluster
         }
         else if (ended.Warnings.Any(static warning => warning.Contains("swarmctl stack start shop")))
         {
+            Assert.Contains(Problems, static problem => problem.Contains("still stopped after a restore"));
             Await(Stacks.Start(new() { Name = Shop.Name }, StackCluster.Call));
         }
         RunUntilWritten();

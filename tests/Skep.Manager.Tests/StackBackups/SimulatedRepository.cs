@@ -43,7 +43,7 @@ internal sealed class SimulatedRepository(TimeProvider time)
         {
             switch (step.Action)
             {
-                case StepAction.OpenRepository or StepAction.Check or StepAction.Prune:
+                case StepAction.OpenRepository or StepAction.Check or StepAction.CheckSpace or StepAction.Prune:
                     return new();
                 case StepAction.List:
                     return new() { Snapshots = { repository.List(step.Repository.Location) } };

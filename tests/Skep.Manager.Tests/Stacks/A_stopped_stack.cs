@@ -96,6 +96,23 @@ public sealed class A_stopped_stack
     }
 
     [Fact]
+    public void Starts_the_users_of_a_service_whose_canary_awaits_a_promotion()
+    {
+        static StackSpec With(string image) => Shop.Of(
+            Shop.Service("api", image).With(static spec => spec.Annotations.Labels["skep.canary"] = "1"),
+            Shop.Service("web").After("api", StackDependency.Types.Condition.Healthy));
+        _c.Succeed(With("api:1"));
+        _c.Start(With("api:2"));
+        _c.Manager.RunUntil(() => _c.Service("api")!.AwaitsPromotion(), "the canary runs");
+        Stop();
+        UntilSettled();
+
+        Start();
+
+        _c.Manager.RunUntil(() => IsActive("web"), "web runs");
+    }
+
+    [Fact]
     public void Ends_its_deployment_which_then_starts_nothing()
     {
         _c.Start(Shop.Usual());

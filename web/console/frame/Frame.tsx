@@ -11,7 +11,7 @@ import { Dialog } from "./Dialog";
 import { loadPages, pages } from "./loadPages";
 import { Menu } from "./Menu";
 import { route } from "./route";
-import { SECTIONS } from "./sections";
+import { ALL_SECTIONS } from "./sections";
 
 const isSearching = new Cell(false);
 
@@ -65,9 +65,7 @@ function Content({ path, rest }: { path: string; rest: string[] }) {
     if (path || !permissions.hasAnywhere("VIEWER")) loadPages();
   }, []);
   const error: unknown = useErrorBoundary()[0];
-  const section = Object.values(SECTIONS)
-    .flat()
-    .find((candidate) => candidate.path === path);
+  const section = ALL_SECTIONS.find((candidate) => candidate.path === path);
   if (error)
     return (
       <Page title="This page failed">

@@ -39,8 +39,8 @@ export function Menu({ current, onSearch }: { current: string; onSearch: () => v
           Menu
         </button>
       </div>
-      <button class="open-search" aria-label="Search" aria-keyshortcuts="Control+K Meta+K" onClick={onSearch}>
-        Search <small>Ctrl K</small>
+      <button class="open-search" aria-keyshortcuts="Control+K Meta+K" onClick={onSearch}>
+        Search <small aria-hidden="true">Ctrl K</small>
       </button>
       <nav aria-label="Pages" onClick={() => setOpen(false)}>
         {Object.entries(SECTIONS).map(([heading, group]) => {
@@ -63,12 +63,15 @@ export function Menu({ current, onSearch }: { current: string; onSearch: () => v
           );
         })}
       </nav>
-      <div class="menu-bottom">
+      <div class="menu-bottom" onClick={() => setOpen(false)}>
         <div>
-          <b>{hello?.person?.name}</b>
-          <small>on {hello?.manager}</small>
+          <b>{hello?.person?.name}</b> on {hello?.manager}
         </div>
-        <button onClick={() => void logOut()}>Log out</button>
+        <a href={pathTo("guides")}>Guides</a>
+        <a href={pathTo("account")}>Account</a>
+        <button class="link" onClick={() => void logOut()}>
+          Log out
+        </button>
       </div>
     </header>
   );

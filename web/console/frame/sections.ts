@@ -47,10 +47,15 @@ export const SECTIONS = {
     ),
     section("tokens", "Tokens", viewers, "M11 13a4 4 0 1 0-6 6 4 4 0 0 0 6-6l9-9m-4 4 3 3"),
     section("audit", "Audit log", (permissions) => permissions.has("ADMINISTRATOR"), "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18m0 4v5l3 3"),
-    section("account", "Account", () => true, "M12 3a4 4 0 1 0 0 8 4 4 0 0 0 0-8M4 21c0-8 16-8 16 0"),
   ],
-  Help: [section("guides", "Guides", () => true, "M12 6c-3-2-6-2-9-1v14c3-1 6-1 9 1 3-2 6-2 9-1V5c-3-1-6-1-9 1v14")],
 };
+
+/** All sections. The last two are at the bottom of the menu. */
+export const ALL_SECTIONS = [
+  ...Object.values(SECTIONS).flat(),
+  section("account", "Account", () => true, ""),
+  section("guides", "Guides", () => true, ""),
+];
 
 const SUBSYSTEMS: Record<string, keyof EnabledSubsystems | undefined> = {
   pipelines: "streams",
@@ -64,9 +69,7 @@ const SUBSYSTEMS: Record<string, keyof EnabledSubsystems | undefined> = {
 export function useSections() {
   const permissions = usePermissions();
   const { response, code } = useWatch("Lists/Subsystems", viewers(permissions) && {});
-  const allowed = Object.values(SECTIONS)
-    .flat()
-    .filter(({ isFor }) => isFor(permissions));
+  const allowed = ALL_SECTIONS.filter(({ isFor }) => isFor(permissions));
   const shown = allowed.filter(({ path }) => {
     const subsystem = SUBSYSTEMS[path];
     return !subsystem || code !== undefined || response?.[subsystem];

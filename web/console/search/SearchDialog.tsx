@@ -78,6 +78,7 @@ function useResults(search: string): { groups: Found[]; isComplete: boolean } {
   const pages = allowed.filter(({ title }) => matches(search, title)).map(({ title, path }) => ({ name: title, path: [path] }));
   const guides = sections
     .filter(({ title, guideTitle }) => matches(search, title, guideTitle) && search.split(" ").some((word) => matches(word, title)))
+    .sort((a, b) => Number(b.title === b.guideTitle) - Number(a.title === a.guideTitle) || a.title.length - b.title.length)
     .map(({ guide, guideTitle, title }) => ({
       name: title,
       detail: title === guideTitle ? "" : guideTitle,

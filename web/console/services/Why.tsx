@@ -2,7 +2,7 @@ import type { Reason, ServiceRow, ServiceRow_State } from "@contracts";
 import { Fragment } from "preact";
 import { useWatch } from "../api/watch";
 import { pathTo } from "../frame/route";
-import { SECTIONS } from "../frame/sections";
+import { ALL_SECTIONS } from "../frame/sections";
 import { Diff } from "../parts/Diff";
 import { Card, TextBlock } from "../parts/Layout";
 import { ErrorNote, type Tone } from "../parts/State";
@@ -70,9 +70,7 @@ export function ServiceIncident({ service, isBrief }: { service: ServiceRow; isB
 
 function Advice({ service, reason: { kind = "NONE", mend } }: { service: ServiceRow; reason: Reason }) {
   const permissions = usePermissions();
-  const section = Object.values(SECTIONS)
-    .flat()
-    .find(({ path, isFor }) => path === SECTION_FOR[kind] && isFor(permissions));
+  const section = ALL_SECTIONS.find(({ path, isFor }) => path === SECTION_FOR[kind] && isFor(permissions));
   const tabs = TABS_FOR[kind]?.filter(([, tab]) => tab !== "edit" || permissions.has("OPERATOR", service.labels));
   const text = withoutCommands(mend);
   return (

@@ -50,6 +50,12 @@ export function StackOverview({ name, stack, routes = [], canChange }: Props) {
             </State>
           </p>
         ))}
+      {stack.why_blocked && (
+        <p class="note bad" role="status">
+          <State tone="bad">The stack does not start until a restore is complete.</State>
+          <a href={pathTo("stacks", name, "backups")}>View the restore</a>
+        </p>
+      )}
       <Summary name={name} stack={stack} routes={routes} author={deployments[0]?.author} />
       {deployment && deployment.state !== "SUCCEEDED" && (
         <LatestDeployment name={name} deployment={deployment} services={services} canChange={canChange} />

@@ -5,6 +5,7 @@ import { clockTime, dateAndTime } from "../parts/Time";
 
 export const PLOT_HEIGHT = 170;
 const DAY_SECONDS = 86_400;
+const LABEL_WIDTH = 12;
 const DASH = [4, 3];
 const BINARY_STEPS = Array.from({ length: 56 }, (_, power) => 2 ** power);
 
@@ -41,13 +42,13 @@ export function plotOptions(width: number, { lines, format, isBytes, changes, on
       {
         ...axis,
         size: 24,
-        space: 44,
+        space: 56,
         grid: { show: false },
         values: (_plot, times, _axis, _space, step) => times.map((time) => timeOf(time, step)),
       },
       {
         ...axis,
-        size: 64,
+        size: 78,
         space: 24,
         grid: { stroke: line, width: 1 },
         values: (_plot, values) => values.map(format),
@@ -56,20 +57,25 @@ export function plotOptions(width: number, { lines, format, isBytes, changes, on
     ],
     hooks: {
       setCursor: [(plot) => onPoint(plot.cursor.idx ?? undefined)],
-      draw: [(plot) => changes().forEach((change, index) => mark(plot, change, index + 1, change.trouble ? bad : quiet))],
+      draw: [(plot) => mark(plot, changes(), (change) => (change.trouble ? bad : quiet))],
     },
   };
 }
 
-/** Draws a vertical line, with the number that the change has in the list below the charts. */
-function mark(plot: uPlot, change: HistoryRow, number: number, color = ""): void {
+/** Draws a vertical line for each change, with the number that it has in the list below the charts, if there is room. */
+function mark(plot: uPlot, changes: HistoryRow[], colorFor: (change: HistoryRow) => string | undefined): void {
   const { left, top, width, height } = plot.bbox;
-  const x = Math.round(plot.valToPos(Date.parse(change.at ?? "") / 1000, "x", true));
-  if (x < left || x > left + width) return;
+  let firstFree = left;
   plot.ctx.save();
-  plot.ctx.fillStyle = color;
-  plot.ctx.fillRect(x, top, 1, height);
   Object.assign(plot.ctx, { textAlign: "center", textBaseline: "bottom" });
-  plot.ctx.fillText(String(number), x, top);
+  for (const [index, change] of changes.entries()) {
+    const x = Math.round(plot.valToPos(Date.parse(change.at ?? "") / 1000, "x", true));
+    if (x < left || x > left + width) continue;
+    plot.ctx.fillStyle = colorFor(change) ?? "";
+    plot.ctx.fillRect(x, top, 1, height);
+    if (x < firstFree) continue;
+    plot.ctx.fillText(String(index + 1), x, top);
+    firstFree = x + LABEL_WIDTH * devicePixelRatio;
+  }
   plot.ctx.restore();
 }

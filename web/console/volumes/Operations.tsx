@@ -21,9 +21,10 @@ function problemOf(schedule: BackupSchedule, now: number): string | undefined {
 
 export function ScheduleState({ schedule }: { schedule: BackupSchedule }) {
   const problem = problemOf(schedule, useNow());
+  const [tone, text] = schedule.succeeded_at ? (["good", "on schedule"] as const) : (["idle", "not run yet"] as const);
   return (
     <Detailed detail={schedule.suspended_because ?? schedule.error ?? (schedule.gap && `The backup ${schedule.gap}`)}>
-      <State tone={problem ? "bad" : "good"}>{problem ?? "on schedule"}</State>
+      <State tone={problem ? "bad" : tone}>{problem ?? text}</State>
     </Detailed>
   );
 }

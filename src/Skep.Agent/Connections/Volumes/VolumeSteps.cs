@@ -30,6 +30,7 @@ internal sealed class VolumeSteps(
         StepAction.Measure => MeasureAsync(ct),
         StepAction.Claim when step.ReplacedVolume.Length > 0 => WithoutResult(SetAsideAsync(step.ReplacedVolume, ct)),
         StepAction.Claim => WithoutResult(ClaimAsync(session.Volume, ct)),
+        StepAction.CheckSpace => WithoutResult(CheckSpaceAsync((long)step.SizeBytes, ct)),
         StepAction.Stage => WithoutResult(StageAsync((long)step.SizeBytes, ct)),
         StepAction.Send when step.Command.Length > 0 => WithoutResult(commands.DumpAsync(step, output, ct)),
         StepAction.Send => WithoutResult(BlockingWork.RunAsync(() => _sender!.Send(output, ct))),
@@ -124,6 +125,17 @@ internal sealed class VolumeSteps(
 
     // Data that is set aside keeps its owner.
     private Task<VolumeDirectory> CreateAsync(string name, CancellationToken ct) => Engine.CreateAsync(name, session.Owner, ct);
+
+    private async Task CheckSpaceAsync(long sizeBytes, CancellationToken ct)
+    {
+        VolumeDirectory? present = _directory switch
+        {
+            null => await Engine.FindAsync(session.Volume, ct),
+            { IsOnDisk: true } => _directory.Existing,
+            _ => null,
+        };
+        await BlockingWork.RunAsync(() => present?.CheckSpace(sizeBytes));
+    }
 
     private async Task StageAsync(long sizeBytes, CancellationToken ct)
     {

@@ -42,6 +42,7 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
         }
         if (isDeployed)
         {
+            await CheckSpaceAsync(ct);
             await StopAsync(ct);
         }
         if (plan.Topics.Count > 0)
@@ -100,6 +101,25 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
             // Without an operation, it ends no other session.
             using IVolumeSession node = await parts.Open(to.NodeId, new() { Volume = from.Name }, ct);
             await node.RunAsync(await _repository.StepAsync(from.Name, StepAction.List), ct);
+        }
+    }
+
+    // The present data is kept, so the backup must fit beside it. The volumes of a node are on one disk.
+    private async Task CheckSpaceAsync(CancellationToken ct)
+    {
+        IEnumerable<(BackedUpVolume From, RestoredVolume To)> all = _manifest.Volumes.Zip(plan.Volumes);
+        foreach (IGrouping<(string NodeId, string Path), (BackedUpVolume From, RestoredVolume To)> onDisk in
+            all.GroupBy(static pair => (pair.To.NodeId, pair.To.IsDirectory ? pair.From.Path : "")))
+        {
+            (string nodeId, string path) = onDisk.Key;
+            (BackedUpVolume from, RestoredVolume to) = onDisk.MaxBy(static pair => pair.To.Replaces);
+            if (_attempt.Read(view => VolumeChecks.Usable(view, nodeId)).Supports(Feature.StackBackups))
+            {
+                var request = new VolumeSessionRequest { Volume = to.IsDirectory ? from.Name : to.Name, Directory = path };
+                using IVolumeSession node = await parts.Open(nodeId, request, ct);
+                ulong size = onDisk.Aggregate(0UL, static (sum, pair) => sum + pair.From.SizeBytes);
+                await node.RunAsync(new VolumeStep { Action = StepAction.CheckSpace, SizeBytes = size }, ct);
+            }
         }
     }
 

@@ -41,6 +41,12 @@ internal static class StackRemoval
         // The deployment goes first, so that it creates no more services.
         await store.UpdateAsync(tx =>
         {
+            if (StoredOperations.ActiveOn(tx, VolumeBackups.OfStack(request.Name)) is { IsCommitted: false } running)
+            {
+                throw Refusal.Precondition(
+                    $"the {running.Operation.Description} is in progress: wait for it, or end it with "
+                    + $"swarmctl stack backups --cancel {request.Name}");
+            }
             StoredDeployments.Kind.Remove(tx, StoredDeployments.KeyOf(request.Name));
             BackupSchedules.RemoveOfStack(tx, request.Name);
         });

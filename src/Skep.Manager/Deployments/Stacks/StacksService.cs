@@ -7,6 +7,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Pins;
 using Skep.Manager.Scheduling;
+using Skep.Manager.VolumeOperations;
 using Skep.Manager.Volumes;
 using Skep.Manager.Why;
 using Skep.Specs;
@@ -80,6 +81,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
             Services = { services.OrderBy(static s => s.Name, StringComparer.Ordinal).Select(s => ServiceList.Row(s, explainer)) },
             Deployment = deployment is null ? null : DeploymentText.Of(deployment, step => StepProgress.Of(step, cluster)),
             Summary = RowOf(request.Name, services, deployment),
+            WhyBlocked = store.Read(view => IncompleteRestores.WhyBlocked(view, request.Name)) ?? "",
             Volumes = { volumes },
             LocalVolumes = { StackVolumes.Show(store, request, volumes) },
             Pending = { new StopOrder(services.ConvertAll(static s => s.Service), deployment, cluster).Describe() },

@@ -78,10 +78,15 @@ internal sealed class StopOrder(IReadOnlyList<Service> services, StoredDeploymen
             return $"waits for {NameOf(edge.To)} to start";
         }
         var progress = StepProgress.Of(edge.To, cluster.Now, cluster);
-        bool isMet = progress.Meets(edge.Condition) || (edge.IsOptional && progress.Failure is not null);
+        bool isMet = progress.Meets(edge.Condition) || ServesDuringUpdate(edge.To) || (edge.IsOptional && progress.Failure is not null);
         return isMet ? null
             : $"waits for {NameOf(edge.To)} to {(edge.Condition == Condition.Started ? "start" : "be healthy")}: {progress.Text}";
     }
+
+    // An update that is paused, or awaits a promotion, does not end by itself.
+    private bool ServesDuringUpdate(Service service) => (service.HasUnfinishedUpdate() || service.IsPausedByFailure())
+        && cluster.HealthOf(service).View is { Wanted: > 0 } view
+        && (ulong)cluster.TasksOf(service.Id).Count(t => t.Observed() == TaskState.Running && !cluster.IsLost(t)) >= view.Wanted;
 
     // Jobs do not run again, so a service that waited for one inherits what that waited for. Steps follow their dependencies.
     private List<Edge> FindEdges()

@@ -12,10 +12,12 @@ internal static class MachineProblems
     // Longer than a node needs to set up its tunnels after a start.
     private static readonly TimeSpan NetworkDelay = TimeSpan.FromSeconds(30);
 
-    public static IEnumerable<Problem> OfDisks(IEnumerable<FullDisk> full) =>
-        from disk in full
-        let text = new ProblemText(disk.Hostname, "A disk is nearly full", disk.Text, $"nodes/{disk.NodeId}")
-        select new Problem(Disk, disk.NodeId, ProblemSeverity.Warning, TimeSpan.Zero, () => text) { IsReported = true };
+    /// <param name="withoutLogs">The nodes that cannot keep logs. A full disk explains that, and stands for it.</param>
+    public static IEnumerable<Problem> OfDisks(List<FullDisk> full, List<FullDisk> withoutLogs) =>
+    [
+        .. OfDisks(full, "A disk is nearly full"),
+        .. OfDisks(withoutLogs.ExceptBy(full.Select(static d => d.NodeId), static d => d.NodeId), "The logs of tasks are not kept"),
+    ];
 
     public static IEnumerable<Problem> OfNetworks(IEnumerable<NetworkFinding> findings) =>
         from finding in findings
@@ -30,4 +32,9 @@ internal static class MachineProblems
         where node.Status?.State != NodeStatus.Types.State.Ready
         from kind in (string[])[Disk, Network]
         select new Problem(kind, node.Id, ProblemSeverity.NoSeverity, null, static () => new("", "", "", ""));
+
+    private static IEnumerable<Problem> OfDisks(IEnumerable<FullDisk> disks, string summary) =>
+        from disk in disks
+        let text = new ProblemText(disk.Hostname, summary, disk.Text, $"nodes/{disk.NodeId}")
+        select new Problem(Disk, disk.NodeId, ProblemSeverity.Warning, TimeSpan.Zero, () => text) { IsReported = true };
 }

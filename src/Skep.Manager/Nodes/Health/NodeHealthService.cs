@@ -84,7 +84,7 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
 
     public override Task<FullDisks> ListFullDisks(ListFullDisksRequest request, ServerCallContext context)
     {
-        List<FullDisk> disks = AllFullDisks();
+        List<FullDisk> disks = DiskFindings(CheckLine.FullDisk);
         return Task.FromResult(new FullDisks
         {
             Total = (uint)disks.Count,
@@ -92,13 +92,11 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
         });
     }
 
-    internal List<FullDisk> AllFullDisks()
+    /// <summary>What ready nodes report of their disks under a finding's name.</summary>
+    internal List<FullDisk> DiskFindings(string name)
     {
         (string NodeId, string Text)[] reported =
-        [
-            .. _reports.SelectMany(
-                static r => r.Value.Findings.Where(static f => f.Name == CheckLine.FullDisk).Select(f => (r.Key, f.Text))),
-        ];
+            [.. _reports.SelectMany(r => r.Value.Findings.Where(f => f.Name == name).Select(f => (r.Key, f.Text)))];
 
         // The last report of a node that is down says nothing about the present.
         return store.Read(view => reported

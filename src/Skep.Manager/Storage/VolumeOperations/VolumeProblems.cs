@@ -24,7 +24,7 @@ internal static class VolumeProblems
         return
         [
             .. OfFaults(view), .. OfLostTasks(view, now), .. OfHolds(view), .. OfBackups(schedules, now),
-            .. OfIncompleteRestores(view), .. OfFailedOperations(view, schedules, now),
+            .. StackRestoreProblems.Find(view), .. OfFailedOperations(view, schedules, now),
         ];
     }
 
@@ -85,15 +85,6 @@ internal static class VolumeProblems
         select new Problem(ProblemKinds.VolumeOperation, record.Value.Name, ProblemSeverity.Warning, null, () => Text(
             record.Value.Name, "No task starts on the volume", AdviceFor(record.Value), detail));
 
-    private static IEnumerable<Problem> OfIncompleteRestores(IStoreView view) =>
-        from restore in IncompleteRestores.Failed(view)
-        let subject = VolumeBackups.OfStack(restore.Stack)
-        select new Problem(ProblemKinds.Volume, subject, ProblemSeverity.Critical, TimeSpan.Zero, () => Text(
-            subject,
-            "The stack was restored only in part, and does not start",
-            IncompleteRestores.AdviceFor(restore),
-            $"stack {restore.Stack} was restored only in part. {IncompleteRestores.AdviceFor(restore)}"));
-
     private static string AdviceFor(StoredVolume held) => held.Hold?.OperationId.Length > 0
         ? "See swarmctl volume operations"
         : $"Choose the copy to use: swarmctl volume release {held.Name} --to NODE";
@@ -107,7 +98,7 @@ internal static class VolumeProblems
             group ended.Value by (ended.Value.Kind, ended.Value.Volumes[0]) into same
             let last = same.MaxBy(static operation => operation.EndedAt)
             where last.State == State.Failed && now - last.EndedAt.ToDateTimeOffset() < ShownFor
-                && !named.Contains((last.Volumes[0], last.Error))
+                && !named.Contains((last.Volumes[0], last.Error)) && !StackRestoreProblems.IsRemovedStack(view, last.Volumes[0])
             orderby last.EndedAt descending
             select new Problem(ProblemKinds.VolumeOperation, last.Volumes[0], ProblemSeverity.Warning, TimeSpan.Zero, () => Text(
                 last.Volumes[0],

@@ -26,6 +26,9 @@ internal sealed class SimulatedDisks(TimeProvider time)
     /// <summary>Runs before each step, to fail or delay it.</summary>
     public Func<StepAction, CancellationToken, Task> BeforeStep { get; set; } = static (_, _) => Task.CompletedTask;
 
+    /// <summary>Receives the content that a volume has just got.</summary>
+    public Action<long>? OnActivation { get; set; }
+
     public Func<string, bool> IsReachable { get; set; } = static _ => true;
 
     /// <summary>For each container that runs with a volume, whether it can write.</summary>
@@ -116,6 +119,8 @@ internal sealed class SimulatedDisks(TimeProvider time)
                 case StepAction.Mark:
                     disks.Mark(key, step.Identity);
                     break;
+                case StepAction.Claim when request.Directory.Length > 0:
+                    break;
                 case StepAction.Claim when step.ReplacedVolume.Length > 0 && Content > 0:
                     (disks.Data[(key.Node, step.ReplacedVolume)], disks.Data[key]) = (Content, 0);
                     disks.Identities.Remove(key);
@@ -127,6 +132,7 @@ internal sealed class SimulatedDisks(TimeProvider time)
                 case StepAction.Activate:
                     disks._claims.Remove(key);
                     (disks.Data[(key.Node, step.ReplacedVolume)], disks.Data[key]) = (Content, _staged);
+                    disks.OnActivation?.Invoke(_staged);
                     break;
                 case StepAction.Discard when disks._claims.GetValueOrDefault(key) == Operation:
                     disks.Data.Remove(key);

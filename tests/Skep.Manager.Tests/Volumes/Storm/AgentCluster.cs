@@ -16,7 +16,7 @@ public sealed class WithRealAgents;
 /// </summary>
 public abstract class AgentCluster : CheckedCluster
 {
-    private readonly TestThread _thread = new();
+    private protected TestThread Thread { get; } = new();
 
     private protected Dictionary<string, StormAgent> Agents { get; } = [];
 
@@ -44,7 +44,7 @@ public abstract class AgentCluster : CheckedCluster
             select mount.IsWritable;
         foreach (string node in Nodes)
         {
-            Agents[node] = new(new(node, Disks, _thread, Cluster.Time, planted), Cluster.Store, Volumes);
+            Agents[node] = new(new(node, Disks, Thread, Cluster.Time, planted), Cluster.Store, Volumes);
             Agents[node].Connect();
         }
         try
@@ -56,7 +56,7 @@ public abstract class AgentCluster : CheckedCluster
             var stopped = Task.WhenAll(Agents.Values.Select(static agent => agent.DisposeAsync().AsTask()));
             while (!stopped.IsCompleted)
             {
-                _thread.Serve();
+                Thread.Serve();
             }
             stopped.GetAwaiter().GetResult();
         }
@@ -107,7 +107,7 @@ public abstract class AgentCluster : CheckedCluster
         {
             agent.Assign();
         }
-        _thread.Serve();
+        Thread.Serve();
         foreach (SimulatedEngine engine in Agents.Values.Select(static agent => agent.Engine))
         {
             HashSet<string> written = [];
@@ -116,7 +116,7 @@ public abstract class AgentCluster : CheckedCluster
                 Advance(engine.Node, container, written);
             }
         }
-        _thread.Serve();
+        Thread.Serve();
     }
 
     private void Advance(string node, SimulatedContainer container, HashSet<string> written)

@@ -15,7 +15,7 @@ namespace Skep.Manager.Tests.Volumes;
 /// </summary>
 [Slow]
 [Collection<WithRealAgents>]
-public sealed class An_operator_storm : AgentCluster
+public sealed partial class An_operator_storm : AgentCluster
 {
     private const int Rounds = 12;
 
@@ -60,12 +60,15 @@ public sealed class An_operator_storm : AgentCluster
 
     private static void IgnoreRefusal(Func<object> request) => Assert.True(Record.Exception(request) is null or RpcException);
 
-    private void Storm(int seed)
+    private void Storm(int seed, params Action[] further)
     {
         _random = new(seed);
         MoveIn();
         Action[] actions =
-            [Update, Rename, Scale, RollBack, MoveAVolume, MoveAndRestoreCluster, BackUp, BootWithoutDisk, DrainAndPrune, Clone];
+        [
+            Update, Rename, Scale, RollBack, MoveAVolume, MoveAndRestoreCluster, BackUp, BootWithoutDisk, DrainAndPrune, Clone,
+            .. further,
+        ];
         for (int round = 0; round < Rounds; round++)
         {
             Choose(actions);
@@ -102,7 +105,7 @@ public sealed class An_operator_storm : AgentCluster
     }
 
     private IEnumerable<string> ServicesWithoutContainer() => Cluster.Store.CaptureLists().List<Service>()
-        .Where(static service => service.Spec.Replicated.Replicas > 0).Select(static service => service.Spec.Annotations.Name)
+        .Where(static service => !service.Spec.WantsNoTasks()).Select(static service => service.Spec.Annotations.Name)
         .Except(Containers.Select(static container => container.ServiceName));
 
     // The output shows how a failed seed came about.
@@ -318,6 +321,7 @@ public sealed class An_operator_storm : AgentCluster
         {
             Cluster.Set(drained.Groups[1].Value, NodeSpec.Types.Availability.Active);
         }
+        FollowAdviceForTheStack(advice);
         if (_mountDisk is not null)
         {
             (Action mount, _mountDisk) = (_mountDisk, null);

@@ -1,0 +1,46 @@
+using Docker.Swarmkit.V1;
+using Skep.V1;
+
+namespace Skep.Manager.Tests.Stacks;
+
+public sealed class The_page_of_a_stack
+{
+    private readonly StackCluster _c = new();
+
+    [Fact]
+    public void Has_the_dependencies_of_each_service()
+    {
+        _c.Succeed(Shop.Usual());
+
+        IEnumerable<string> Needs(StackService declared) => declared.DependsOn.Select(static d => $"{d.Service} {d.Condition}");
+        Assert.All(Shop.Usual().Services, declared => Assert.Equal(
+            Needs(declared),
+            Needs(new() { DependsOn = { _c.Deployment.Steps.Single(step => step.Service == declared.Spec.Annotations.Name).DependsOn } })));
+        Assert.NotEmpty(_c.Deployment.Step("web").DependsOn);
+    }
+
+    [Fact]
+    public void Counts_a_service_that_crashes_as_failing_as_the_list_does()
+    {
+        _c.Deploy(Shop.Of(Shop.Service("web"), Shop.Service("api", "crash")));
+        _c.Manager.Run(30);
+
+        Assert.Equal((2u, 1u, 1u), (_c.Get().Summary.Services, _c.Get().Summary.ReadyServices, _c.Get().Summary.FailingServices));
+        Assert.Equal(_c.Get().Summary, Assert.Single(_c.List()));
+    }
+
+    [Fact]
+    public void Shows_a_team_no_volume_that_its_stack_does_not_own()
+    {
+        var mount = new Mount { Type = Mount.Types.Type.Volume, Source = "data", Target = "/data", VolumeOptions = new() };
+        mount.VolumeOptions.Labels.Add(Shop.Named("data").Labels);
+        _c.Succeed(Shop.Of(Shop.Service("db").With(spec =>
+        {
+            spec.Annotations.Labels["team"] = "a";
+            spec.Task.Container.Mounts.Add(mount);
+        })));
+
+        Assert.Equal(["shop_db"], Assert.Single(Assert.Single(_c.Get().LocalVolumes).Copies).Services);
+        Assert.Empty(_c.Get(Shop.Name, "team=a").LocalVolumes);
+    }
+}

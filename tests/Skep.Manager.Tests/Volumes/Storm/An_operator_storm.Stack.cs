@@ -1,0 +1,143 @@
+using Skep.Manager.StackBackups;
+using Skep.Manager.Tests.StackBackups;
+using Skep.Manager.Tests.Stacks;
+using Skep.Manager.VolumeOperations;
+using Skep.V1;
+using StepAction = Skep.V1.VolumeStep.Types.Action;
+
+namespace Skep.Manager.Tests.Volumes;
+
+// The actions on the stack as a whole.
+public sealed partial class An_operator_storm
+{
+    private SimulatedRepository? _repository;
+    private StackBackupsService _backups = null!;
+
+    [Theory]
+    [MemberData(nameof(AllSeeds))]
+    public Task Loses_no_write_when_the_stack_is_rolled_back_stopped_backed_up_and_restored(int seed) => RunAsync(() =>
+    {
+        _repository = new(Cluster.Time);
+        Cluster.Write(static tx => StoredRepositories.Put(tx, new() { Name = "offsite", Repository = Repository }));
+        WaitForPoolWith(Thread);
+        OnLeaderChange += StartStackLoops;
+        StartStackLoops();
+        Storm(seed, RollBackStack, RollBackStack, StopStack, StopStack, BackUpStack, BackUpStack, RestoreStack, RestoreStack, RestoreStack);
+
+        // After all that, they still work.
+        Assert.Empty(Finish(Await(_backups.Backup(new() { Stack = Shop.Name }, StackCluster.Call))));
+        Run(1);
+        long given = Acknowledged[StormStack.DataPath];
+        Assert.Empty(Finish(StartRestore().Operation));
+        Assert.Contains(Disks.Data, disk => disk.Key.Volume.StartsWith("data-replaced-", StringComparison.Ordinal) && disk.Value >= given);
+        FollowAdvice();
+    });
+
+    private protected override Task<IVolumeSession> OpenAsync(string node, VolumeSessionRequest request, CancellationToken ct)
+    {
+        if (_repository is null)
+        {
+            return base.OpenAsync(node, request, ct);
+        }
+        return Thread.RunAsync<IVolumeSession>(() =>
+        {
+            var onDisk = new VolumeSessionRequest(request) { Volume = request.Directory.Length > 0 ? request.Directory : request.Volume };
+            IVolumeSession? disk = request.OperationId.Length > 0 ? base.OpenAsync(node, onDisk, ct).Result : null;
+            return new StackSession(this, onDisk.Volume, disk, _repository.Open(disk));
+        });
+    }
+
+    private void StartStackLoops()
+    {
+        Cluster.Start(Stacks.NewSequencer());
+        _backups = new(new(Cluster.Store, Stacks, Digest, Leader, OpenAsync, new(null!), Cluster.Time) { KeyIterations = 1 });
+        Leader.RunForStack = _backups.RunAsync;
+    }
+
+    private T Await<T>(Task<T> call)
+    {
+        while (!call.IsCompleted)
+        {
+            Thread.Serve();
+        }
+        return call.GetAwaiter().GetResult();
+    }
+
+    // To any of the last deployments, which may have had other names for the services.
+    private void RollBackStack()
+    {
+        Choose([Update, Rename, Scale]);
+        RunAWhile();
+        ulong earlier = Math.Max(Deployment.Number, 7) - (ulong)_random.Next(1, 7);
+        var request = new DeployStackRequest { Stack = new() { Name = Shop.Name }, RollbackTo = earlier, Prune = _random.Next(2) == 0 };
+        IgnoreRefusal(() => Await(Stacks.Deploy(request, StackCluster.Call)));
+    }
+
+    private void StopStack()
+    {
+        Choose([Update, MoveAVolume, BackUpStack, RunAWhile]);
+        IgnoreRefusal(() => Await(Stacks.Stop(new() { Name = Shop.Name }, StackCluster.Call)));
+        RunAWhile();
+        Choose([StartStack, StartStack, Rename, MoveAVolume, BackUpStack]);
+    }
+
+    private void StartStack() => IgnoreRefusal(() => Await(Stacks.Start(new() { Name = Shop.Name }, StackCluster.Call)));
+
+    private void BackUpStack() => IgnoreRefusal(() => Await(_backups.Backup(new() { Stack = Shop.Name }, StackCluster.Call)));
+
+    private void RestoreStack()
+    {
+        BackUpStack();
+        RunUntil(() => !HasOperation);
+        Choose([Update, Rename, MoveAVolume, RunAWhile]);
+        RunUntil(() => !HasOperation);
+        IgnoreRefusal(StartRestore);
+        Run(_random.NextDouble() * 5);
+    }
+
+    private RestoreStackResponse StartRestore()
+    {
+        var request = new RestoreStackRequest { From = new() { Stack = Shop.Name }, Replace = true };
+        return Await(_backups.Restore(Await(_backups.PrepareRestore(request, StackCluster.Call)).Request, StackCluster.Call));
+    }
+
+    private void FollowAdviceForTheStack(string advice)
+    {
+        if (advice.Contains("swarmctl stack restore shop", StringComparison.Ordinal))
+        {
+            IgnoreRefusal(StartRestore);
+        }
+        else if (advice.Contains("swarmctl stack start shop", StringComparison.Ordinal))
+        {
+            StartStack();
+        }
+    }
+
+    /// <summary>Keeps the steps of a stack's operations on the test's thread, and notes when a restore gives up the later writes.</summary>
+    private sealed class StackSession(An_operator_storm storm, string volume, IVolumeSession? disk, IVolumeSession withRepository)
+        : IVolumeSession
+    {
+        private bool _hasFetched;
+
+        public async Task<VolumeStepResult> RunAsync(VolumeStep step, DataSource? input, DataSink? output, CancellationToken ct)
+        {
+            bool isOfStack = step.FromCopy || step.Action == StepAction.Copy || step.Repository?.Location.Contains("/_stack.") == true;
+            _hasFetched |= isOfStack && step.Action == StepAction.Fetch;
+            if (step.Action == StepAction.Activate)
+            {
+                storm.Disks.OnActivation = _hasFetched ? writes => storm.Acknowledged[PathOf(volume)] = writes : null;
+            }
+            IVolumeSession session = isOfStack ? withRepository : disk ?? withRepository;
+            return await await storm.Thread.RunAsync(() => session.RunAsync(step, input, output, ct));
+        }
+
+        public void Dispose() => withRepository.Dispose();
+
+        private static string PathOf(string volume) => volume switch
+        {
+            Data => StormStack.DataPath,
+            StormStack.Directory => StormStack.FilesPath,
+            _ => SimulatedContainer.ImagePath,
+        };
+    }
+}

@@ -28,11 +28,10 @@ export function ClusterMap() {
   );
 }
 
-function stateOf({ running, service_state: service }: TaskMark, node: NodeRow): [Tone, string] {
+function stateOf({ running, is_failing: isFailing }: TaskMark, node: NodeRow): [Tone, string] {
   if (node.state === "DOWN") return ["bad", "lost"];
-  if (service === "UNSTABLE") return ["bad", "crashing"];
-  if (running) return ["good", "running"];
-  return service === "FAILING" ? ["bad", "failing"] : ["busy", "starting"];
+  if (isFailing) return ["bad", "failing"];
+  return running ? ["good", "running"] : ["busy", "starting"];
 }
 
 function NodeTile({ node }: { node: NodeRow }) {

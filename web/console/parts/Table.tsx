@@ -5,7 +5,7 @@ import { Fragment } from "preact";
 export type Column<T> = [
   title: string,
   cell: (row: T) => ComponentChildren,
-  look?: "number" | "extra" | "extra number" | "wide" | "buttons" | "pick",
+  look?: "number" | "extra" | "extra number" | "wide" | "buttons" | "pick" | "unbroken",
   /** The name by which the manager sorts this column. */
   sort?: string,
 ];

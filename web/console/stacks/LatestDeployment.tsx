@@ -3,7 +3,6 @@ import { useWatch } from "../api/watch";
 import { ServiceLink } from "../frame/Links";
 import { pathTo } from "../frame/route";
 import { Card } from "../parts/Layout";
-import { State } from "../parts/State";
 import { Detailed, Table } from "../parts/Table";
 import { Ago } from "../parts/Time";
 import { count, visible } from "../text/format";
@@ -32,16 +31,11 @@ export function LatestDeployment({ name, deployment, services, canChange }: Prop
           View logs
         </a>
       )}
-      {target && <RollbackButton name={name} to={target} label={`Roll back to ${target}`} />}
+      {target && <RollbackButton name={name} to={target} isPrimary={hasFailed} label={`Roll back to ${target}`} />}
     </>
   );
   return (
     <Card title={`Deployment ${count(deployment.number)}`} tone={hasFailed ? "bad" : "busy"} actions={actions}>
-      {hasFailed && deployment.message && (
-        <p role="status">
-          <State tone="bad">{visible(deployment.message)}</State>
-        </p>
-      )}
       <Table
         rows={deployment.steps?.filter(({ action, state }) => action ?? state !== "DONE")}
         keyOf={(step) => step.service}

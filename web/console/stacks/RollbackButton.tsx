@@ -15,11 +15,16 @@ interface Rollback {
 }
 
 /** Shows the plan of a rollback, and deploys exactly that. */
-export function RollbackButton({ label, ...rollback }: Rollback & { label: string }) {
+export function RollbackButton({ label, isPrimary, ...rollback }: Rollback & { label: string; isPrimary?: boolean }) {
   const planning = useAction();
   return (
     <div class="rollback">
-      <button type="button" aria-disabled={planning.isBusy} onClick={() => planning.run(() => askToRollBack(rollback))}>
+      <button
+        type="button"
+        class={isPrimary ? "primary" : undefined}
+        aria-disabled={planning.isBusy}
+        onClick={() => planning.run(() => askToRollBack(rollback))}
+      >
         {label}
       </button>
       <ErrorNote error={planning.error} />

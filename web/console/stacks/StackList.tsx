@@ -47,7 +47,7 @@ export function StackList({ stacks }: { stacks: ListedStack[] }) {
       guide="concepts/stacks"
       columns={[
         ["Name", (stack) => <StackLink name={stack.name} />],
-        ["State", (stack) => <StackState stack={stack} routes={stack.routes} />],
+        ["State", (stack) => <StackState stack={stack} routes={stack.routes} />, "unbroken"],
         ["URLs", (stack) => <Sites routes={stack.routes} />, "extra"],
         [
           "Services ready",

@@ -105,7 +105,7 @@ function Summary({ name, stack, routes, author }: { name: string; stack: GetStac
         ...(backups && {
           Backups: schedule ? <ScheduleState schedule={schedule} /> : <State tone={volumes ? "warning" : "idle"}>not scheduled</State>,
         }),
-        ...(schedule && { "Last scheduled backup": lastBackup }),
+        ...(schedule && { "Last backup": lastBackup }),
       }}
     />
   );

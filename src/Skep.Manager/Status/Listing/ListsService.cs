@@ -89,11 +89,11 @@ public sealed class ListsService : Lists.ListsBase
             row.TaskMarks.Add(TaskList.Marks(_store.Read(view => view.TasksByNode(row.Id).ToArray())));
         }
         ILookup<string, TaskMark> marks = page.Rows.SelectMany(static row => row.TaskMarks).ToLookup(static mark => mark.ServiceId);
-        foreach (ServiceDigest service in _digest.Services(s => marks.Contains(s.Id)))
+        foreach (ServiceDigest service in _digest.Services(s => marks.Contains(s.Id)).Where(static s => s.IsFailing))
         {
             foreach (TaskMark mark in marks[service.Service.Id])
             {
-                mark.ServiceState = service.State;
+                mark.IsFailing = !mark.Running || service.State == ServiceRow.Types.State.Unstable;
             }
         }
     }

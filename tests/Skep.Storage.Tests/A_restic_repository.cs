@@ -31,6 +31,20 @@ public sealed class A_restic_repository : Scratch
     }
 
     [Fact]
+    public async Task That_hangs_is_given_up_long_before_the_timeout()
+    {
+        // Opening a pipe waits for a writer, as a read from a dead NFS server waits.
+        Shell(Root, "mkfifo passphrase");
+        string[] arguments = ["snapshots", "--no-cache", "--password-file", $"{Root}/passphrase"];
+        var command = new ResticCommand(new() { Location = $"{Root}/repository" }, arguments, TimeSpan.FromDays(1), TimeProvider.System)
+        {
+            IdleTimeout = TimeSpan.FromMilliseconds(200),
+        };
+
+        await FailsAsync("made no progress for 200ms", command.RunAsync(default));
+    }
+
+    [Fact]
     public async Task Restores_a_host_directory_as_a_volume_both_from_its_copy_and_from_itself()
     {
         var directory = VolumeDirectory.OfHostPath(Directory.CreateDirectory($"{Root}/-files").FullName);

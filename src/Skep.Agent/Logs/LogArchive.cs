@@ -38,9 +38,16 @@ internal sealed class LogArchive(string directory, LogRetention retention, TimeP
     /// <summary>Deletes what is too old, and follows the free space of the disk, until it is cancelled.</summary>
     public async Task MaintainAsync(CancellationToken ct)
     {
-        while (true)
+        for (bool isOwnFailure = false; ;)
         {
-            await TryAsync(DeleteOutdated, ct);
+            // A failed append is repeated by its writer, and only its success ends that failure.
+            bool wasFailing = IsFailing;
+            bool hasSucceeded = await TryAsync(DeleteOutdated, ct);
+            if (hasSucceeded && isOwnFailure)
+            {
+                NoteSuccess();
+            }
+            isOwnFailure = !hasSucceeded && (isOwnFailure || !wasFailing);
             await Task.Delay(CheckInterval, time, ct);
         }
     }
@@ -91,11 +98,12 @@ internal sealed class LogArchive(string directory, LogRetention retention, TimeP
         }
     }
 
-    private async Task TryAsync(Action work, CancellationToken ct)
+    private async Task<bool> TryAsync(Action work, CancellationToken ct)
     {
         try
         {
             await RunAsync(work, ct);
+            return true;
         }
         catch (IOException e)
         {
@@ -104,6 +112,16 @@ internal sealed class LogArchive(string directory, LogRetention retention, TimeP
                 ArchiveLog.NotWritten(logger, directory, e.Message);
                 OnFailure($"cannot write to {directory}, so logs are deleted with their tasks: {e.Message}");
             }
+            return false;
+        }
+    }
+
+    private void NoteSuccess()
+    {
+        if (Interlocked.Exchange(ref _isFailing, false))
+        {
+            ArchiveLog.WrittenAgain(logger, directory);
+            OnFailure(null);
         }
     }
 
@@ -160,11 +178,7 @@ internal sealed class LogArchive(string directory, LogRetention retention, TimeP
             segment = Create(source, records, now);
         }
         _open[source.TaskId] = segment;
-        if (Interlocked.Exchange(ref _isFailing, false))
-        {
-            ArchiveLog.WrittenAgain(logger, directory);
-            OnFailure(null);
-        }
+        NoteSuccess();
     }
 
     private LogSegment Create(LogSource source, ReadOnlyMemory<byte> records, DateTimeOffset now)

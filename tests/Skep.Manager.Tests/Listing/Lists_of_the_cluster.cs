@@ -56,7 +56,7 @@ public sealed class Lists_of_the_cluster : WatchedCluster
         await Refused("at most 256", () => Rows.Secrets(new() { Search = new('x', 257) }, null!));
         await Refused("KEY=VALUE", () => Rows.Services(new() { AnyLabel = { "" } }, null!));
         await Refused("at most 100", () => Rows.History(new() { AnyLabel = { Enumerable.Repeat("a=b", 101) } }, null!));
-        await Refused("service_id, node_id or task_id", () => Rows.Tasks(new(), null!));
+        await Refused("service_id, node_id, task_id or stack", () => Rows.Tasks(new(), null!));
     }
 
     [Fact]

@@ -1,4 +1,6 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs;
+using Skep.Store;
 using Skep.V1;
 
 namespace Skep.Manager.Tests.Stacks;
@@ -30,7 +32,7 @@ public sealed class The_page_of_a_stack
     }
 
     [Fact]
-    public void Shows_a_team_no_volume_that_its_stack_does_not_own()
+    public void Shows_a_team_only_the_volumes_that_its_stack_owns()
     {
         var mount = new Mount { Type = Mount.Types.Type.Volume, Source = "data", Target = "/data", VolumeOptions = new() };
         mount.VolumeOptions.Labels.Add(Shop.Named("data").Labels);
@@ -40,7 +42,15 @@ public sealed class The_page_of_a_stack
             spec.Task.Container.Mounts.Add(mount);
         })));
 
-        Assert.Equal(["shop_db"], Assert.Single(Assert.Single(_c.Get().LocalVolumes).Copies).Services);
-        Assert.Empty(_c.Get(Shop.Name, "team=a").LocalVolumes);
+        Assert.Equal(["shop_db"], Assert.Single(Assert.Single(VolumesFor()).Copies).Services);
+        Assert.Empty(VolumesFor($"{StackLabels.Namespace}={Shop.Name}"));
+
+        _c.Manager.Write(static tx =>
+            SharedKinds.StackAccess.Put(tx, SharedKinds.KeyOfStack(Shop.Name), new() { Name = Shop.Name, TrustedVolumes = { "data" } }));
+        Assert.Single(VolumesFor($"{StackLabels.Namespace}={Shop.Name}"));
+        Assert.Empty(VolumesFor("team=a"));
     }
+
+    private IList<LocalVolume> VolumesFor(params string[] labels) =>
+        _c.Stacks.Get(new() { Name = Shop.Name, AnyLabel = { labels }, WithVolumes = true }, StackCluster.Call).Result.LocalVolumes;
 }

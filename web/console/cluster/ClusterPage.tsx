@@ -29,7 +29,7 @@ export function ClusterPage() {
   const incidents = useWatch("Alerts/ListIncidents", !seesCluster && {});
   const stacks = useStacks();
   const canStart = usePermissions().has("OPERATOR") && status.response && !status.response.services;
-  const needed = seesCluster ? [services, nodes, managers, status] : [services, incidents, stacks];
+  const needed = seesCluster ? [services, nodes, managers, status] : [services, incidents, stacks, stacks.routes];
   const isReady = needed.every(({ response, error }) => response ?? error);
   const error = needed.find((watched) => watched.error)?.error;
 

@@ -18,13 +18,21 @@ export function otherTroubles(status?: ClusterStatusResponse): OtherTrouble[] {
 export function troublesOfTeam(stacks: ListedStack[], incidents: Incident[] = []): OtherTrouble[] {
   const open = incidents.filter(({ kind = "" }) => !SHOWN_ELSEWHERE.has(kind));
   const ofStacks = stacks
-    .filter(({ name, tone, failing_services: failing }) => tone === "bad" && !failing && !open.some(({ subject }) => subject === name))
-    .map(({ name = "", routes, deployment }): ClusterProblem => {
-      const route = routes.find(({ problem }) => problem);
-      const detail = route?.problem ?? `Deployment ${deployment?.number ?? ""} has failed: ${deployment?.message ?? ""}`;
-      return { kind: "stack", subject: name, page: `stacks/${encodeURIComponent(name)}`, detail, severity: route ? "CRITICAL" : "WARNING" };
-    });
+    .filter(({ tone, failing_services: failing, has_failed_restore: isDown }) => isDown ?? (tone === "bad" && !failing))
+    .flatMap((stack) => problemOf(stack, open) ?? []);
   return otherTroubles({ problems: [...open, ...ofStacks] });
+}
+
+function problemOf(
+  { name = "", routes, deployment, has_failed_restore: isDown }: ListedStack,
+  open: Incident[],
+): ClusterProblem | undefined {
+  const problem = { kind: "stack", subject: name, page: `stacks/${encodeURIComponent(name)}` };
+  if (isDown) return { ...problem, severity: "CRITICAL", detail: "The stack does not run, because a restore has failed." };
+  if (deployment?.state === "FAILED")
+    return { ...problem, severity: "WARNING", detail: `Deployment ${deployment.number ?? ""} has failed: ${deployment.message ?? ""}` };
+  const route = routes?.find((row) => row.problem && !open.some(({ subject }) => subject === row.service_name));
+  return route && { ...problem, severity: "CRITICAL", detail: route.problem };
 }
 
 function firstOf([first, ...rest]: ClusterProblem[]): OtherTrouble[] {

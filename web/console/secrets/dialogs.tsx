@@ -7,6 +7,7 @@ import { readFile } from "../parts/Files";
 import { type Entries, Field, LabelsField } from "../parts/Form";
 import { changeService } from "../services/change";
 import { UsedByList } from "../services/UsedByList";
+import { STACK_LABEL } from "../stacks/names";
 import { bytes } from "../text/format";
 import { KINDS, type Noun } from "./kinds";
 import { nextName, referencesTo, withReplacement } from "./replacement";
@@ -49,9 +50,16 @@ export const askToChange = (noun: Noun, old: FileRow): void =>
 async function change(noun: Noun, { id: oldId = "", labels }: FileRow, name: string, data: string): Promise<void> {
   const { templating } = (await KINDS[noun].specOf(oldId)) ?? {};
   const { services = [] } = await call("Control/ListServices", {});
+  const readers = services.filter(({ spec = {} }) => referencesTo(spec, oldId).length > 0);
+
+  // A stack's file names the old one, so its next deployment would return to that.
+  const stacks = new Set(readers.flatMap(({ spec }) => spec?.annotations?.labels?.[STACK_LABEL] ?? []));
+  if (stacks.size > 0)
+    fail(`Nothing was changed, because stacks use it: ${[...stacks].join(", ")}. Create a new ${noun}, and name it in their files.`);
+
   const id = await KINDS[noun].create({ annotations: { name, labels }, templating, data });
   const failures: string[] = [];
-  for (const service of services.filter(({ spec = {} }) => referencesTo(spec, oldId).length > 0)) {
+  for (const service of readers) {
     await changeService(service.id, (spec) => withReplacement(spec, oldId, { id, name })).catch((error: unknown) =>
       failures.push(`${service.spec?.annotations?.name ?? ""} (${messageOf(error)})`),
     );

@@ -15,19 +15,31 @@ import { DEPLOY_PATH } from "./names";
 const BY_HARM: Tone[] = ["bad", "warning", "busy", "good", "idle"];
 
 export interface ListedStack extends StackRow {
-  routes: RouteRow[];
+  /** Absent while they are unknown. */
+  routes?: RouteRow[];
   tone: Tone;
+}
+
+export function useRoutesByStack() {
+  const { response, error } = useWatch("HttpRoutes/List", {});
+  const byStack = new Map<string | undefined, RouteRow[]>();
+  for (const route of response?.routes ?? []) {
+    const routes = byStack.get(route.stack) ?? [];
+    routes.push(route);
+    byStack.set(route.stack, routes);
+  }
+  return { response, error, of: (stack?: string) => response && (byStack.get(stack) ?? []) };
 }
 
 /** All stacks with their routes, the most troubled first. */
 export function useStacks() {
   const list = useWatch("Stacks/List", {});
-  const allRoutes = useWatch("HttpRoutes/List", {}).response?.routes ?? [];
+  const allRoutes = useRoutesByStack();
   const stacks = (list.response?.stacks ?? []).map((stack): ListedStack => {
-    const routes = allRoutes.filter((route) => route.stack === stack.name);
+    const routes = allRoutes.of(stack.name);
     return { ...stack, routes, tone: healthOf(stack, routes)[0] };
   });
-  return { ...list, stacks: stacks.sort((a, b) => BY_HARM.indexOf(a.tone) - BY_HARM.indexOf(b.tone)) };
+  return { ...list, routes: allRoutes, stacks: stacks.sort((a, b) => BY_HARM.indexOf(a.tone) - BY_HARM.indexOf(b.tone)) };
 }
 
 export function DeployButton() {
@@ -48,7 +60,7 @@ export function StackList({ stacks }: { stacks: ListedStack[] }) {
       columns={[
         ["Name", (stack) => <StackLink name={stack.name} />],
         ["State", (stack) => <StackState stack={stack} routes={stack.routes} />, "unbroken"],
-        ["URLs", (stack) => <Sites routes={stack.routes} />, "extra"],
+        ["URLs", (stack) => <Sites routes={stack.routes ?? []} />, "extra"],
         [
           "Services ready",
           (stack) => outOf(Math.max(0, (stack.ready_services ?? 0) - (stack.stopped_services ?? 0)), stack.services),

@@ -50,9 +50,13 @@ export function StackOverview({ name, stack, routes = [], canChange }: Props) {
             </State>
           </p>
         ))}
-      {stack.why_blocked && (
+      {(stack.why_blocked ?? stack.summary?.has_failed_restore) && (
         <p class="note bad" role="status">
-          <State tone="bad">The stack does not start until a restore is complete.</State>
+          <State tone="bad">
+            {stack.why_blocked
+              ? "The stack does not start until a restore is complete."
+              : "A restore has failed, and has left the stack stopped."}
+          </State>
           <a href={pathTo("stacks", name, "backups")}>View the restore</a>
         </p>
       )}

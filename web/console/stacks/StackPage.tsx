@@ -10,6 +10,7 @@ import { Deployments } from "./Deployments";
 import { StackState } from "./DeploymentState";
 import { DEPLOY_PATH, STACK_LABEL } from "./names";
 import { StackBackups } from "./StackBackups";
+import { useRoutesByStack } from "./StackList";
 import { StackLogs } from "./StackLogs";
 import { StackOverview } from "./StackOverview";
 import { StopButtons } from "./StopButtons";
@@ -19,8 +20,8 @@ const TABS = ["Overview", "Logs", "History", "Backups"];
 
 export function StackPage({ name, tab }: { name: string; tab?: string }) {
   const permissions = usePermissions();
-  const stack = useWatch("Stacks/Get", { name });
-  const routes = useWatch("HttpRoutes/List", {}).response?.routes?.filter((route) => route.stack === name);
+  const stack = useWatch("Stacks/Get", { name, with_volumes: true });
+  const routes = useRoutesByStack().of(name);
   if (!stack.response)
     return (
       <Page title={name}>

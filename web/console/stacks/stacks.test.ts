@@ -210,10 +210,12 @@ test("a service starts in the group after that of its last dependency", () => {
 test("a stack is green only if its services, its routes and its deployment are", () => {
   const well = { services: 3, ready_services: 3, deployment: { state: "SUCCEEDED" as const } };
 
-  assert.deepEqual(healthOf(well), ["good", "running"]);
-  assert.deepEqual(healthOf({ ...well, ready_services: 2 }), ["warning", "2 of 3 services ready"]);
-  assert.deepEqual(healthOf({ ...well, failing_services: 1, deployment: {} }), ["bad", "1 service failing"]);
-  assert.deepEqual(healthOf({ ...well, deployment: { state: "FAILED" } }), ["bad", "deployment failed"]);
+  assert.deepEqual(healthOf(well, []), ["good", "running"]);
+  assert.deepEqual(healthOf({ ...well, ready_services: 2 }, []), ["warning", "2 of 3 services ready"]);
+  assert.deepEqual(healthOf({ ...well, failing_services: 1, deployment: {} }, []), ["bad", "1 service failing"]);
+  assert.deepEqual(healthOf({ ...well, deployment: { state: "FAILED" } }, []), ["bad", "deployment failed"]);
   assert.deepEqual(healthOf(well, [{ problem: "all requests fail" }]), ["bad", "a route has a problem"]);
   assert.deepEqual(healthOf({ ...well, stopped_services: 3 }, [{ problem: "no task" }]), ["idle", "stopped"]);
+  assert.deepEqual(healthOf({ ...well, stopped_services: 3, has_failed_restore: true }, []), ["bad", "restore failed"]);
+  assert.deepEqual(healthOf(well, undefined), ["idle", "routes unknown"]);
 });

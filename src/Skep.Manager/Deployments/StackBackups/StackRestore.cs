@@ -139,7 +139,13 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
     private async Task StopAsync(CancellationToken ct)
     {
         // First, so that no interruption leaves the stack stopped without saying so.
-        await _attempt.AdvanceAsync(static (_, stored) => stored.HasStoppedStack = true, ct);
+        await _attempt.AdvanceAsync(
+            (tx, stored) =>
+            {
+                stored.HasStoppedStack = true;
+                IncompleteRestores.NoteStop(tx, plan.Stack.Name);
+            },
+            ct);
         StopStackResponse stopped =
             await parts.Stacks.StopAsync(new() { Name = plan.Stack.Name, AnyLabel = { plan.Request.Deploy.AnyLabel } }, ct);
         await _attempt.WarnAsync(stopped.Warnings, ct);

@@ -77,6 +77,7 @@ internal sealed class BackupPlan
     /// <summary>Stores the schedule with the deployment.</summary>
     public void Write(WriteTransaction tx)
     {
+        IncompleteRestores.NoteStart(tx, _stack);
         if (_isRestore)
         {
             IncompleteRestores.Remove(tx, _stack);

@@ -49,7 +49,9 @@ internal static class StackRemoval
             }
             StoredDeployments.Kind.Remove(tx, StoredDeployments.KeyOf(request.Name));
             BackupSchedules.RemoveOfStack(tx, request.Name);
+            IncompleteRestores.NoteRemoval(tx, request.Name);
         });
+        await ForgetOperationsAsync(store, request.Name);
         await StackSweeper.RemoveSpecsAsync(store, CancellationToken.None);
         List<Service> services = [.. members.OfType<Service>()];
         await store.BatchAsync(services, (tx, service) =>
@@ -97,6 +99,12 @@ internal static class StackRemoval
             Volumes = { volumes.Where(static v => v.OtherUser is null).Select(static v => v.Name) },
         };
     }
+
+    // A backup that has failed would stay a problem, and nothing could succeed in its place.
+    private static Task ForgetOperationsAsync(ClusterStore store, string stack) => store.BatchAsync(
+        StoredOperations.Ended.All(store.CaptureLists())
+            .Where(ended => ended.Value.Volumes[0] == VolumeBackups.OfStack(stack) && ended.Value.Error.Length > 0),
+        static (tx, ended) => StoredOperations.Ended.Remove(tx, ended.Key));
 
     private static int RankOf(IStoreObject stored) => stored switch { Service => 0, Secret => 1, Config => 2, _ => 3 };
 

@@ -56,6 +56,7 @@ internal static class StackStops
             StoppedServices.Stopping => null,
             _ => phase,
         });
+        await store.UpdateAsync(tx => IncompleteRestores.NoteStart(tx, request.Name));
         return new() { Services = { marked } };
     }
 

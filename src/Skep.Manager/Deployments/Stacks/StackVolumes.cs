@@ -26,16 +26,19 @@ internal static class StackVolumes
         .Where(m => m.VolumeOptions?.Labels.GetValueOrDefault(StackLabels.Namespace) == stack)
         .Select(static m => m.Source).Distinct().Order(StringComparer.Ordinal);
 
-    /// <summary>Where these volumes of a stack are. A caller with a role for a label sees only those that the stack owns.</summary>
-    public static List<LocalVolume> Show(ClusterStore store, GetStackRequest request, List<string> volumes)
+    /// <summary>Where these volumes are. A role for a label shows only those that the stack owns, and its own services.</summary>
+    public static List<LocalVolume> Show(ClusterStore store, List<string> volumes, LabelScope scope, StackAccess stack)
     {
-        List<StoredVolume> records = store.Read(view =>
+        List<StoredVolume> records = store.Read(view => volumes.Where(name => scope.AllowsAll || stack.Owns(name))
+            .Select(name => StoredVolumes.Find(view, name)).OfType<StoredVolume>().ToList());
+        List<LocalVolume> shown = records.Count == 0 ? [] : records.ConvertAll(new VolumeView(store.CaptureLists()).Show);
+        foreach (LocalVolumeCopy copy in shown.SelectMany(static volume => volume.Copies))
         {
-            StackAccess stack = SharedKinds.AccessOf(view, request.Name);
-            return volumes.Where(name => request.AnyLabel.Count == 0 || (stack.Covers(request.AnyLabel) && stack.Owns(name)))
-                .Select(name => StoredVolumes.Find(view, name)).OfType<StoredVolume>().ToList();
-        });
-        return records.Count == 0 ? [] : records.ConvertAll(new VolumeView(store.CaptureLists()).Show);
+            List<string> hidden =
+                store.Read(view => copy.Services.Where(name => !scope.Allows(view.ByName<Service>(name)?.Spec.Annotations)).ToList());
+            hidden.ForEach(name => copy.Services.Remove(name));
+        }
+        return shown;
     }
 
     /// <summary>Another service than these, existing or removed, whose data a volume may hold; null if there is none.</summary>

@@ -75,15 +75,17 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         }
         WhySnapshot cluster = why.Digest.Snapshot();
         var explainer = new ServiceExplainer(cluster);
+        StackAccess access = store.Read(view => SharedKinds.AccessOf(view, request.Name));
+        bool isOfCaller = access.Covers(request.AnyLabel);
         List<string> volumes = [.. StackVolumes.Declared(request.Name, services.Select(static s => s.Service))];
         return Task.FromResult(new GetStackResponse
         {
             Services = { services.OrderBy(static s => s.Name, StringComparer.Ordinal).Select(s => ServiceList.Row(s, explainer)) },
             Deployment = deployment is null ? null : DeploymentText.Of(deployment, step => StepProgress.Of(step, cluster)),
-            Summary = RowOf(request.Name, services, deployment),
-            WhyBlocked = store.Read(view => IncompleteRestores.WhyBlocked(view, request.Name)) ?? "",
+            Summary = RowOf(request.Name, services, deployment, store.Read(IncompleteRestores.Down)),
+            WhyBlocked = (isOfCaller ? store.Read(view => IncompleteRestores.WhyBlocked(view, request.Name)) : null) ?? "",
             Volumes = { volumes },
-            LocalVolumes = { StackVolumes.Show(store, request, volumes) },
+            LocalVolumes = { request.WithVolumes && isOfCaller ? StackVolumes.Show(store, volumes, scope, access) : [] },
             Pending = { new StopOrder(services.ConvertAll(static s => s.Service), deployment, cluster).Describe() },
         });
     }
@@ -130,10 +132,10 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         IEnumerable<string> names = StoredDeployments.MembersByStack(all)
             .Where(members => members.Any(o => scope.Allows(StackObjects.AnnotationsOf(o)))).Select(static members => members.Key)
             .Union(deployments.Values.Where(static d => d.State == Deployment.Types.State.Running).Select(static d => d.Stack));
-        return Task.FromResult(new ListStacksResponse
-        {
-            Stacks = { names.Order(StringComparer.Ordinal).Select(n => RowOf(n, [.. services[n]], deployments.GetValueOrDefault(n))) },
-        });
+        HashSet<string> down = store.Read(IncompleteRestores.Down);
+        IEnumerable<StackRow> rows = names.Order(StringComparer.Ordinal)
+            .Select(name => RowOf(name, [.. services[name]], deployments.GetValueOrDefault(name), down));
+        return Task.FromResult(new ListStacksResponse { Stacks = { rows } });
     }
 
     public override async Task<RemoveStackResponse> Remove(RemoveStackRequest request, ServerCallContext context)
@@ -197,9 +199,10 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
 
     internal StackSweeper NewSweeper() => new(store, _gate, time, logger);
 
-    private static StackRow RowOf(string name, List<ServiceDigest> services, StoredDeployment? deployment) => new()
+    private static StackRow RowOf(string name, List<ServiceDigest> services, StoredDeployment? deployment, HashSet<string> down) => new()
     {
         Name = name,
+        HasFailedRestore = down.Contains(name),
         Services = (uint)services.Count,
         ReadyServices = (uint)services.Count(static s => s.HasConverged),
         FailingServices = (uint)services.Count(static s => s.IsFailing),

@@ -1,3 +1,4 @@
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
@@ -7,6 +8,7 @@ namespace Skep.Manager.VolumeOperations;
 internal static class IncompleteRestores
 {
     private static readonly StoredKind<IncompleteRestore> Kind = new("skep.incomplete-restore.v1", IncompleteRestore.Parser);
+    private static readonly StoredKind<StopForRestore> Stops = new("skep.stop-for-restore.v1", StopForRestore.Parser);
 
     public static IncompleteRestore? Find(IStoreView view, string stack) => Kind.Find(view, SharedKinds.KeyOfStack(stack));
 
@@ -17,6 +19,29 @@ internal static class IncompleteRestores
     public static void Put(WriteTransaction tx, IncompleteRestore restore) => Kind.Put(tx, SharedKinds.KeyOfStack(restore.Stack), restore);
 
     public static void Remove(WriteTransaction tx, string stack) => Kind.Remove(tx, SharedKinds.KeyOfStack(stack));
+
+    public static void NoteStop(WriteTransaction tx, string stack) => Stops.Put(tx, SharedKinds.KeyOfStack(stack), new() { Stack = stack });
+
+    public static void NoteStart(WriteTransaction tx, string stack) => Stops.Remove(tx, SharedKinds.KeyOfStack(stack));
+
+    public static void NoteRemoval(WriteTransaction tx, string stack)
+    {
+        NoteStart(tx, stack);
+        if (Find(tx, stack) is { } restore)
+        {
+            Put(tx, new(restore) { IsStackRemoved = true });
+        }
+    }
+
+    /// <summary>The stacks that a restore has stopped and left so, although they may start.</summary>
+    public static IEnumerable<string> LeftStopped(IStoreView view) =>
+        from stop in Stops.All(view)
+        let stack = stop.Value.Stack
+        where WhyBlocked(view, stack) is null && StackData.ServicesByStack(view)[stack].Any(static service => service.Spec.IsStopped())
+        select stack;
+
+    /// <summary>The stacks that do not run because a restore has failed.</summary>
+    public static HashSet<string> Down(IStoreView view) => [.. Failed(view).Select(static restore => restore.Stack), .. LeftStopped(view)];
 
     /// <summary>Why a stack may not be started, deployed or backed up; null if it may.</summary>
     public static string? WhyBlocked(IStoreView view, string stack)

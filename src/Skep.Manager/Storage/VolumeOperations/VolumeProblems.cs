@@ -98,7 +98,7 @@ internal static class VolumeProblems
             group ended.Value by (ended.Value.Kind, ended.Value.Volumes[0]) into same
             let last = same.MaxBy(static operation => operation.EndedAt)
             where last.State == State.Failed && now - last.EndedAt.ToDateTimeOffset() < ShownFor
-                && !named.Contains((last.Volumes[0], last.Error)) && !StackRestoreProblems.IsRemovedStack(view, last.Volumes[0])
+                && !named.Contains((last.Volumes[0], last.Error))
             orderby last.EndedAt descending
             select new Problem(ProblemKinds.VolumeOperation, last.Volumes[0], ProblemSeverity.Warning, TimeSpan.Zero, () => Text(
                 last.Volumes[0],

@@ -21,6 +21,8 @@ awk 'BEGIN {
 }' >"$work/lines"
 swarmctl service create --name web --runtime process --command /bin/cat --args "$work/lines" --mode replicated-job --replicas 200 \
   --max-concurrent 4 --detach=false >/dev/null
+size=0
+until [ "$size" = "$(du -s "$logs")" ]; do size=$(du -s "$logs"); sleep 3; done
 swarmctl service rm web >/dev/null
 until [ -z "$(swarmctl task ls --all --quiet)" ]; do sleep 1; done
 sync

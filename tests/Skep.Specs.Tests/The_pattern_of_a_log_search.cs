@@ -39,10 +39,10 @@ public sealed class The_pattern_of_a_log_search
     public void Is_given_up_after_a_bounded_effort_if_its_automaton_explodes(string pattern)
     {
         var filter = new LogFilter(new() { Pattern = pattern });
-        byte[] line = Base64(256 * 1024);
+        byte[] line = [.. Base64(256 * 1024), (byte)'!'];
 
         Assert.Throws<RegexMatchTimeoutException>(() => filter.Matches(line));
-        Assert.False(filter.Matches("short"u8));
+        Assert.False(filter.Matches("short!"u8));
     }
 
     [Fact]

@@ -1,33 +1,33 @@
+using System.Buffers;
 using System.Text.RegularExpressions;
 using Skep.Api;
 
 namespace Skep.Specs.Patterns;
 
 /// <summary>A user's regular expression, which is matched against lines in bounded time and memory. Thread-safe.</summary>
-internal sealed partial class LinePattern
+internal sealed class LinePattern
 {
     private const string IgnoreCase = "(?i)";
 
     private readonly Lock _gate = new();
-    private readonly Regex? _literals;
-    private readonly LazyDfa? _automaton;
+    private readonly SearchValues<string>? _required;
+    private readonly LazyDfa _automaton;
 
     /// <exception cref="FormatException">The pattern is invalid.</exception>
     public LinePattern(string pattern, bool ignoresCase)
     {
         string shown = UserText.Quote(UserText.Short(pattern));
         string body = pattern.StartsWith(IgnoreCase, StringComparison.Ordinal) ? pattern[IgnoreCase.Length..] : pattern;
-        RegexOptions options = RegexOptions.CultureInvariant | (ignoresCase || body != pattern ? RegexOptions.IgnoreCase : 0);
+        ignoresCase |= body != pattern;
+        RegexOptions options = RegexOptions.CultureInvariant | (ignoresCase ? RegexOptions.IgnoreCase : 0);
         try
         {
-            // For literals, .NET's automaton is no larger than the pattern, and its search is vectorized.
-            if (OnlyLiterals().IsMatch(body))
-            {
-                _literals = new(body, options | RegexOptions.NonBacktracking);
-                return;
-            }
             _ = new Regex(body, options);
-            _automaton = new(new(PatternSyntax.Parse(body), options));
+            PatternNode parsed = PatternSyntax.Parse(body);
+            _automaton = new(new(parsed, options));
+            _required = RequiredTexts.Of(parsed) is [_, ..] texts
+                ? SearchValues.Create(texts, ignoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal)
+                : null;
         }
         catch (RegexParseException e)
         {
@@ -43,17 +43,13 @@ internal sealed partial class LinePattern
     /// <exception cref="RegexMatchTimeoutException">The pattern is too expensive.</exception>
     public bool IsMatch(ReadOnlySpan<char> line)
     {
-        if (_literals is not null)
+        if (_required is not null && !line.ContainsAny(_required))
         {
-            return _literals.IsMatch(line);
+            return false;
         }
         lock (_gate)
         {
-            return _automaton!.IsMatch(line);
+            return _automaton.IsMatch(line);
         }
     }
-
-    // Texts that are separated by |.
-    [GeneratedRegex(@"^(?:[^\\.*+?(){}\[\]^$]|\\[^\w<'])*\z")]
-    private static partial Regex OnlyLiterals();
 }

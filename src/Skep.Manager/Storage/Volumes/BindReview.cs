@@ -79,6 +79,12 @@ internal sealed class BindReview
                 return decision.WaitReason.Length > 0;
             }
             Pin(tx, nodeId);
+            if (TryInheritRestore(tx, nodeId))
+            {
+                // The next report searches the other nodes.
+                instructions.WaitReason = "checking its directories, because the cluster was restored";
+                return false;
+            }
         }
         else if (nodeId != _node.Id && IsRunning && SkepLabels.Of(_task)[SkepLabels.BindNode] == nodeId)
         {
@@ -114,6 +120,9 @@ internal sealed class BindReview
         });
         return false;
     }
+
+    private static IEnumerable<StoredServiceData> DataOfServicesOn(IStoreView view, string nodeId) =>
+        view.List<Service>().Where(service => HostBinds.NodeOf(service.Spec) == nodeId).Select(service => ServiceData.Of(view, service));
 
     // A directory that has changed since then had a task that ran through the restore, or a person has chosen it.
     private bool IsFirstAfterRestore(IStoreView view) => PinnedNodeId == _node.Id && !IsRunning
@@ -211,13 +220,29 @@ internal sealed class BindReview
         }
     }
 
+    // The pin of a service that has not started since the cluster's restore may be outdated, and so is one that follows it.
+    private bool TryInheritRestore(WriteTransaction tx, string nodeId)
+    {
+        StoredServiceData? restored = DataOfServicesOn(tx, nodeId)
+            .FirstOrDefault(other => other.RestoredAt is not null && _local.Exists(source => other.Directories.ContainsKey(source.Path)));
+        if (restored is null || IsRunning)
+        {
+            return false;
+        }
+        ServiceData.Change(tx, _service, found =>
+        {
+            found.RestoredAt = restored.RestoredAt;
+            found.FormerManagers.Add([.. restored.FormerManagers.Except(found.FormerManagers)]);
+        });
+        return true;
+    }
+
     // What another service has seen there must not be missing for this one either, which may be that service renamed.
     private Dictionary<string, ulong> DirectoriesKnownOn(IStoreView view, string nodeId)
     {
         IEnumerable<KeyValuePair<string, ulong>> known =
-            from other in view.List<Service>()
-            where HostBinds.NodeOf(other.Spec) == nodeId
-            from directory in ServiceData.Of(view, other).Directories
+            from other in DataOfServicesOn(view, nodeId)
+            from directory in other.Directories
             where _local.Exists(source => source.Path == directory.Key)
             select directory;
         return known.DistinctBy(static directory => directory.Key).ToDictionary();

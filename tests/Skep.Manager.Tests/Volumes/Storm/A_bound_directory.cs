@@ -80,6 +80,26 @@ public sealed class A_bound_directory : AgentCluster
     });
 
     [Fact]
+    public Task A_service_that_is_renamed_after_such_a_restore_does_not_return_to_it_either() => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string target = Nodes.First(node => node != NodeOfTask("uploads"));
+        Snapshot backup = BackUpCluster();
+        Change("uploads", static spec => spec.Replicated.Replicas = 0);
+        RunUntil(() => !Containers.Any());
+        Disks.Data[(target, StormStack.Directory)] = ++Acknowledged[StormStack.FilesPath];
+
+        RestoreStore(backup);
+        Run(10);
+        StartDeployment((_file with { Uploads = "renamed" }).WithBind, prune: true);
+        Run(15);
+
+        Assert.Contains($"has newer files on {target}", AdviceFor("renamed"), StringComparison.Ordinal);
+        Change("renamed", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = target);
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
     public Task After_a_restore_it_waits_until_the_former_managers_have_joined_again() => RunAsync(() =>
     {
         Deploy(_file.WithBind);

@@ -1,7 +1,10 @@
+using System.Text.RegularExpressions;
+using Skep.Api;
 using Skep.Manager.StackBackups;
 using Skep.Manager.Tests.StackBackups;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.VolumeOperations;
+using Skep.Specs.Labels;
 using Skep.V1;
 using StepAction = Skep.V1.VolumeStep.Types.Action;
 
@@ -21,6 +24,7 @@ public sealed partial class An_operator_storm
         Cluster.Write(static tx => StoredRepositories.Put(tx, new() { Name = "offsite", Repository = Repository }));
         WaitForPoolWith(Thread);
         OnLeaderChange += StartStackLoops;
+        OnTick += CancelBackupThatWaits;
         StartStackLoops();
         Storm(seed, RollBackStack, RollBackStack, StopStack, StopStack, BackUpStack, BackUpStack, RestoreStack, RestoreStack, RestoreStack);
 
@@ -52,6 +56,16 @@ public sealed partial class An_operator_storm
         Cluster.Start(Stacks.NewSequencer());
         _backups = new(new(Cluster.Store, Stacks, Digest, Leader, OpenAsync, new(null!), Cluster.Time) { KeyIterations = 1 });
         Leader.RunForStack = _backups.RunAsync;
+    }
+
+    // It would wait for a quarter of an hour for tasks whose node is drained.
+    private void CancelBackupThatWaits()
+    {
+        if (Cluster.Store.Read(view => StoredOperations.ActiveOn(view, VolumeBackups.OfStack(Shop.Name))) is { Backup: not null } backup
+            && Cluster.Now - backup.Operation.CreatedAt.ToDateTimeOffset() > TimeSpan.FromMinutes(1))
+        {
+            IgnoreRefusal(() => Await(_backups.Cancel(new() { Name = Shop.Name }, StackCluster.Call)));
+        }
     }
 
     private T Await<T>(Task<T> call)
@@ -103,6 +117,10 @@ public sealed partial class An_operator_storm
 
     private void FollowAdviceForTheStack(string advice)
     {
+        foreach (Match newer in Regex.Matches(advice, @"with the newer files: swarmctl service update shop_(\w+) .*bind-node=(\w+)"))
+        {
+            Change(newer.Groups[1].Value, spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = newer.Groups[2].Value);
+        }
         if (advice.Contains("swarmctl stack restore shop", StringComparison.Ordinal))
         {
             IgnoreRefusal(StartRestore);

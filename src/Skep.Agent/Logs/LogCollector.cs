@@ -24,6 +24,9 @@ internal sealed class LogCollector(
     // Some runtimes treat the start of a read as exclusive.
     private const long OverlapNanos = 1_000_000;
 
+    // A full disk can tear a record in Docker's file, and every read then ends there as if the log did. Only a short tail starts after it.
+    private static readonly int[] TailsAfterTear = [100, 10, 1];
+
     // It keeps the read out of the way of the task's start.
     private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -85,11 +88,15 @@ internal sealed class LogCollector(
             return;
         }
         Outcome outcome = Outcome.None;
-        for (int failures = 0; !_ended.Task.IsCompleted;)
+        for ((int failures, int stalls) = (0, 0); !_ended.Task.IsCompleted;)
         {
+            // One stall proves nothing: the line may have been written just after the read.
+            int? tail = stalls > 1 ? TailsAfterTear[Math.Min(stalls - 2, TailsAfterTear.Length - 1)] : null;
             LogPosition before = _position;
-            outcome = await ReadAsync(follows: true, skipsAhead: outcome == Outcome.TooFast, ct);
+            outcome = await ReadAsync(follows: true, outcome == Outcome.TooFast ? TailLines : tail, ct);
             failures = _position == before ? failures + 1 : 1;
+            bool hasStalled = outcome == Outcome.ReachedEnd && _position == before && await HasNewerLineAsync(ct);
+            stalls = hasStalled ? stalls + 1 : 0;
             await PauseAsync(outcome == Outcome.TooFast ? SkipTime : Backoff.After(failures, RetryDelay, MaxRetryDelay), _ended.Task, ct);
         }
         await ReadRestAsync(outcome, ct);
@@ -101,7 +108,11 @@ internal sealed class LogCollector(
         for (int failures = 1, attemptsLeft = MaxAttemptsAtRemoval; attemptsLeft > 0; failures++)
         {
             attemptsLeft -= _removed.Task.IsCompleted ? 1 : 0;
-            outcome = await ReadAsync(follows: false, skipsAhead: outcome is Outcome.ReachedEnd or Outcome.TooFast, ct);
+            outcome = await ReadAsync(follows: false, outcome is Outcome.ReachedEnd or Outcome.TooFast ? TailLines : null, ct);
+            for (int next = 0; outcome == Outcome.ReachedEnd && next < TailsAfterTear.Length && await HasNewerLineAsync(ct); next++)
+            {
+                outcome = await ReadAsync(follows: false, TailsAfterTear[next], ct);
+            }
             if (outcome == Outcome.ReachedEnd)
             {
                 _isComplete = _position.IsStart || await TryWriteAsync([new(_position.Time, LineKind.End, default)], ct);
@@ -111,6 +122,30 @@ internal sealed class LogCollector(
             {
                 await PauseAsync(Backoff.After(failures, RetryDelay, MaxRetryDelay), _removed.Task, ct);
             }
+        }
+    }
+
+    private async Task<bool> HasNewerLineAsync(CancellationToken ct)
+    {
+        if (_position.IsStart)
+        {
+            return false;
+        }
+        long newest = 0;
+        try
+        {
+            await controller.LogsAsync(LogFilter.OptionsOf(new() { Tail = 1 }), NoteAsync, ct);
+        }
+        catch (Exception e) when (!ct.IsCancellationRequested)
+        {
+            ArchiveLog.NotRead(logger, source.TaskId, e.Message);
+        }
+        return newest > _position.Time;
+
+        ValueTask NoteAsync(LogMessage message, CancellationToken _)
+        {
+            newest = message.Timestamp is { } written ? LogFilter.NanosOf(written) : newest;
+            return default;
         }
     }
 
@@ -144,11 +179,11 @@ internal sealed class LogCollector(
     }
 
     // A failed write ends the read, and the next one fetches those lines again.
-    private async Task<Outcome> ReadAsync(bool follows, bool skipsAhead, CancellationToken ct)
+    private async Task<Outcome> ReadAsync(bool follows, int? tail, CancellationToken ct)
     {
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var lines = Channel.CreateBounded<LogLine>(QueueLength);
-        Task<Outcome> fetching = FetchAsync(OptionsFor(follows, skipsAhead), lines.Writer, reading.Token);
+        Task<Outcome> fetching = FetchAsync(OptionsFor(follows, tail), lines.Writer, reading.Token);
         Task ending = follows ? CancelAfterEndAsync(reading) : Task.CompletedTask;
         try
         {
@@ -165,13 +200,13 @@ internal sealed class LogCollector(
         }
     }
 
-    private LogSubscriptionOptions OptionsFor(bool follows, bool skipsAhead) => new()
+    private LogSubscriptionOptions OptionsFor(bool follows, int? tail) => new()
     {
         Follow = follows,
         Since = _position.IsStart
             ? (time.GetUtcNow() - archive.Retention.Age).ToTimestamp()
             : LogFilter.TimeOf(Math.Max(0, _position.Time - OverlapNanos)),
-        Tail = skipsAhead && !_position.IsStart ? -TailLines - 1 : 0,
+        Tail = tail is { } lines && !_position.IsStart ? -lines - 1 : 0,
     };
 
     private async Task CancelAfterEndAsync(CancellationTokenSource reading)
@@ -235,7 +270,7 @@ internal sealed class LogCollector(
     {
         string why = _wasTooFast
             ? $"the task logs more than {ByteSizes.Format(ReadBudget.BytesPerSecond)} per second"
-            : "its runtime had deleted them before they were read";
+            : "its runtime had deleted them before they were read, or cannot read them";
         string text = $"skep: lines since {LogFilter.TimeOf(from).ToDateTimeOffset():u} may be missing here, because {why}\n";
         return new(to, LineKind.Gap, Encoding.UTF8.GetBytes(text));
     }

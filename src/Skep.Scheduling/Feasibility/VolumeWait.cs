@@ -37,8 +37,10 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
         string release = isVolume
             ? $"To start with an empty volume on another node: swarmctl volume release {held.Volume}"
             : BindAdvice.Leave(held.BoundBy!);
-        string restore =
-            isVolume ? $"If the node is lost, restore a backup: swarmctl volume restore {held.Volume} --replace --node NODE. " : "";
+        string restore = isVolume
+            ? $"If the node is lost, restore a backup: swarmctl volume restore {held.Volume} --replace --node NODE. "
+                + "If only its stack has backups: swarmctl stack restore STACK --replace. "
+            : "";
         string rejoined = isVolume
             ? $"If the machine has rejoined, or another node has the data: swarmctl volume release {held.Volume} --to NODE. "
             : "";

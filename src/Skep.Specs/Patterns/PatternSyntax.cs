@@ -40,7 +40,7 @@ internal sealed partial class PatternSyntax
 
     [GeneratedRegex(
         """
-          (?<unsupported>\\[1-9kG<'] | \[\^?(?:\\.|[^\]\\])*(?:\[:|-\[) | \(\?(?!:|<[A-Za-z_]).?)
+          (?<unsupported>\\[1-9kG<>'] | \{,[0-9]+\} | \[\^?(?:\\.|[^\]\\])*(?:\[:|-\[) | \(\?(?!:|<[A-Za-z_]).?)
         | (?<open>\((?:\?:|\?<\w+>)?)
         | (?<quantifier>[*+?] | \{(?<min>[0-9]+)(?<comma>,(?<max>[0-9]+)?)?\})\??
         | \\(?:[pP]\{[\w-]+\} | x[0-9A-Fa-f]{2} | u[0-9A-Fa-f]{4} | c. | 0[0-7]{0,2} | .)
@@ -94,7 +94,9 @@ internal sealed partial class PatternSyntax
         Match token = _tokens.Dequeue();
         if (token.Groups["unsupported"].Success)
         {
-            throw new NotSupportedException("it has a backreference, a lookaround, an inline option or a nested class such as [[:digit:]]");
+            throw new NotSupportedException(
+                $@"it has {token.Value}: expected no backreference, lookaround or inline option; write \b for \< and \>, {{0,N}} for "
+                + @"{,N}, and \d for a nested class such as [[:digit:]]");
         }
         if (token.Groups["open"].Success)
         {

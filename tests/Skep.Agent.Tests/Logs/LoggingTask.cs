@@ -25,6 +25,9 @@ internal sealed class LoggingTask(string service, string id) : IController
     public void Write(DateTimeOffset at, params string[] pieces) =>
         Array.ForEach(pieces, piece => Write(at, ByteString.CopyFromUtf8(piece)));
 
+    /// <summary>Adds a record at which every read ends without an error.</summary>
+    public void Tear() => Write(DateTimeOffset.MaxValue, ByteString.Empty);
+
     public void Rotate(int kept)
     {
         lock (_log)
@@ -42,7 +45,8 @@ internal sealed class LoggingTask(string service, string id) : IController
             messages = [.. options.Tail < 0 ? _log.TakeLast((int)(-options.Tail - 1)) : _log];
         }
         long since = options.Since is null ? 0 : LogFilter.NanosOf(options.Since);
-        foreach (LogMessage message in messages.Where(message => LogFilter.NanosOf(message.Timestamp) >= since))
+        foreach (LogMessage message in messages.TakeWhile(static message => !message.Data.IsEmpty)
+            .Where(message => LogFilter.NanosOf(message.Timestamp) >= since))
         {
             await publish(message, ct);
         }

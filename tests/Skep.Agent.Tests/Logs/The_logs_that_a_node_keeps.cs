@@ -98,6 +98,20 @@ public sealed class The_logs_that_a_node_keeps : IAsyncDisposable
         Assert.Matches("^skep: lines since .* may be missing here, because its runtime had deleted them.*\nnew\n$", string.Concat(found));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Continue_after_a_record_that_the_engine_cannot_read(bool keepsRunning)
+    {
+        LoggingTask task = await FollowAsync(static (task, at) => task.Write(at, "before\n"), lines: 1);
+
+        task.Tear();
+        task.Write(_firstWrite.AddSeconds(1), "after\n");
+        await (keepsRunning ? UntilAsync("it is passed", () => _exported.Contains("after\n")) : EndAsync(task));
+
+        Assert.Matches("^before\nskep: .* cannot read them\nafter\n$", string.Concat(await SearchAsync("web")));
+    }
+
     [Fact]
     public async Task Have_the_last_lines_of_a_task_that_logs_too_fast_and_say_that_others_are_missing()
     {

@@ -18,17 +18,17 @@ export function otherTroubles(status?: ClusterStatusResponse): OtherTrouble[] {
 export function troublesOfTeam(stacks: ListedStack[], incidents: Incident[] = []): OtherTrouble[] {
   const open = incidents.filter(({ kind = "" }) => !SHOWN_ELSEWHERE.has(kind));
   const ofStacks = stacks
-    .filter(({ tone, failing_services: failing, has_failed_restore: isDown }) => isDown ?? (tone === "bad" && !failing))
+    .filter((stack) => stack.has_failed_restore ?? stack.is_being_restored ?? (stack.tone === "bad" && !stack.failing_services))
     .flatMap((stack) => problemOf(stack, open) ?? []);
   return otherTroubles({ problems: [...open, ...ofStacks] });
 }
 
-function problemOf(
-  { name = "", routes, deployment, has_failed_restore: isDown }: ListedStack,
-  open: Incident[],
-): ClusterProblem | undefined {
+function problemOf(stack: ListedStack, open: Incident[]): ClusterProblem | undefined {
+  const { name = "", routes, deployment } = stack;
   const problem = { kind: "stack", subject: name, page: `stacks/${encodeURIComponent(name)}` };
-  if (isDown) return { ...problem, severity: "CRITICAL", detail: "The stack does not run, because a restore has failed." };
+  if (stack.is_being_restored) return { ...problem, severity: "WARNING", detail: "A restore is in progress, which stops the stack." };
+  if (stack.has_failed_restore)
+    return { ...problem, severity: "CRITICAL", detail: "The stack does not run, because a restore has failed." };
   if (deployment?.state === "FAILED")
     return { ...problem, severity: "WARNING", detail: `Deployment ${deployment.number ?? ""} has failed: ${deployment.message ?? ""}` };
   const route = routes?.find((row) => row.problem && !open.some(({ subject }) => subject === row.service_name));

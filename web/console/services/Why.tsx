@@ -8,6 +8,7 @@ import { Card, TextBlock } from "../parts/Layout";
 import { ErrorNote, type Tone } from "../parts/State";
 import { Table } from "../parts/Table";
 import { Ago, clockTime } from "../parts/Time";
+import { STACK_LABEL } from "../stacks/names";
 import { count } from "../text/format";
 import { usePermissions } from "../users/permissions";
 import { SECTION_FOR, TABS_FOR, withoutCommands } from "./advice";
@@ -72,6 +73,7 @@ function Advice({ service, reason: { kind = "NONE", mend } }: { service: Service
   const permissions = usePermissions();
   const section = ALL_SECTIONS.find(({ path, isFor }) => path === SECTION_FOR[kind] && isFor(permissions));
   const tabs = TABS_FOR[kind]?.filter(([, tab]) => tab !== "edit" || permissions.has("OPERATOR", service.labels));
+  const stack = service.labels?.[STACK_LABEL];
   const text = withoutCommands(mend);
   return (
     <div class="advice">
@@ -81,6 +83,7 @@ function Advice({ service, reason: { kind = "NONE", mend } }: { service: Service
           {title}
         </a>
       ))}
+      {stack && mend?.includes("volume restore") && <a href={pathTo("stacks", stack, "backups")}>Backups of the stack</a>}
       {section && <a href={pathTo(section.path)}>View {kind === "IMAGE" ? "registry logins" : section.title.toLowerCase()}</a>}
     </div>
   );

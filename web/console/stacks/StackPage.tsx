@@ -39,7 +39,7 @@ export function StackPage({ name, tab }: { name: string; tab?: string }) {
       <a class="button primary" href={pathTo("stacks", DEPLOY_PATH, name)}>
         Edit
       </a>
-      <StopButtons name={name} services={services} />
+      {!stack.response.why_blocked && <StopButtons name={name} services={services} />}
       <button class="destructive" onClick={() => remove(name, volumes)}>
         Remove
       </button>

@@ -7,6 +7,7 @@ export function healthOf(stack: StackRow, routes: RouteRow[] | undefined): [Tone
   const { services = 0, ready_services: ready = 0, failing_services: failing, stopped_services: stopped, deployment } = stack;
   const isDeploying = deployment !== undefined && (deployment.state ?? "RUNNING") === "RUNNING";
   if (stack.has_failed_restore) return ["bad", "restore failed"];
+  if (stack.is_being_restored) return ["warning", "being restored"];
   if (failing) return ["bad", `${counted(failing, "service")} failing`];
   if (isDeploying) return ["busy", "deploying"];
   if (deployment?.state === "FAILED") return ["bad", "deployment failed"];

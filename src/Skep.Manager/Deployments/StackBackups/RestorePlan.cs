@@ -219,7 +219,7 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
     private string NodeFor(string formerNode, ClusterStore store, PlannedDeployment planned)
     {
         string? given = new[] { planned.Plan.NodeId, request.NodeId }.FirstOrDefault(static id => id.Length > 0);
-        if ((given ?? _nodes.GetValueOrDefault(formerNode)) is { } known)
+        if (given is null && _nodes.GetValueOrDefault(formerNode) is { } known)
         {
             return known;
         }
@@ -229,6 +229,15 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
             .. request.Deploy.Stack.Services.Select(static service => service.Spec)
                 .Where(spec => VolumesOf(spec).Concat(HostBinds.PathsOf(spec.Task)).Any(together.Contains)),
         ];
+        if (given is not null)
+        {
+            var unfit = new SpecProblem { Message = $"the chosen node cannot run the services of {UserText.List(together)} at present" };
+            if (Choose([$"node.id=={given}"]) is null && !planned.Plan.Warnings.Contains(unfit))
+            {
+                planned.Plan.Warnings.Add(unfit);
+            }
+            return given;
+        }
 
         // Data that was on several nodes stays apart if it can: it may be the replicas of a database.
         string? named = store.Read(view => NodeNamed(view, formerNode))?.Id;

@@ -82,7 +82,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         {
             Services = { services.OrderBy(static s => s.Name, StringComparer.Ordinal).Select(s => ServiceList.Row(s, explainer)) },
             Deployment = deployment is null ? null : DeploymentText.Of(deployment, step => StepProgress.Of(step, cluster)),
-            Summary = RowOf(request.Name, services, deployment, store.Read(IncompleteRestores.Down)),
+            Summary = RowOf(request.Name, services, deployment, RestoreStates()),
             WhyBlocked = (isOfCaller ? store.Read(view => IncompleteRestores.WhyBlocked(view, request.Name)) : null) ?? "",
             Volumes = { volumes },
             LocalVolumes = { request.WithVolumes && isOfCaller ? StackVolumes.Show(store, volumes, scope, access) : [] },
@@ -132,9 +132,9 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         IEnumerable<string> names = StoredDeployments.MembersByStack(all)
             .Where(members => members.Any(o => scope.Allows(StackObjects.AnnotationsOf(o)))).Select(static members => members.Key)
             .Union(deployments.Values.Where(static d => d.State == Deployment.Types.State.Running).Select(static d => d.Stack));
-        HashSet<string> down = store.Read(IncompleteRestores.Down);
+        Restores restores = RestoreStates();
         IEnumerable<StackRow> rows = names.Order(StringComparer.Ordinal)
-            .Select(name => RowOf(name, [.. services[name]], deployments.GetValueOrDefault(name), down));
+            .Select(name => RowOf(name, [.. services[name]], deployments.GetValueOrDefault(name), restores));
         return Task.FromResult(new ListStacksResponse { Stacks = { rows } });
     }
 
@@ -199,10 +199,11 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
 
     internal StackSweeper NewSweeper() => new(store, _gate, time, logger);
 
-    private static StackRow RowOf(string name, List<ServiceDigest> services, StoredDeployment? deployment, HashSet<string> down) => new()
+    private static StackRow RowOf(string name, List<ServiceDigest> services, StoredDeployment? deployment, Restores restores) => new()
     {
         Name = name,
-        HasFailedRestore = down.Contains(name),
+        HasFailedRestore = restores.Failed.Contains(name),
+        IsBeingRestored = restores.Running.Contains(name),
         Services = (uint)services.Count,
         ReadyServices = (uint)services.Count(static s => s.HasConverged),
         FailingServices = (uint)services.Count(static s => s.IsFailing),
@@ -214,6 +215,9 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         .Select(static s => (Name: s.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.Image, ""), s.Spec.Task?.Container?.Image))
         .Where(static image => image.Name.Length > 0 && ClusterImage.Is(image.Image)).DistinctBy(static image => image.Name)
         .ToDictionary(static image => image.Name, static image => image.Image!);
+
+    private Restores RestoreStates() =>
+        store.Read(static view => new Restores(IncompleteRestores.Down(view), IncompleteRestores.Running(view)));
 
     private IEnumerable<string> ChangedJobsOf(StackSpec stack) =>
         new ResolvedStack(new() { Stack = stack }, new(stack.Name, StoredDeployments.Objects(store.CaptureLists()))).Services
@@ -329,4 +333,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
             && StoredDeployments.LeavingNetworks.Find(view, stored.Id) is not null
             && NetworkDifferences.Between(stored.Spec, declared).Count > 0);
     }
+
+    // The names of stacks.
+    private sealed record Restores(HashSet<string> Failed, HashSet<string> Running);
 }

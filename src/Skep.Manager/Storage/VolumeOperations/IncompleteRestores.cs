@@ -1,3 +1,4 @@
+using Skep.Api;
 using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
@@ -42,6 +43,13 @@ internal static class IncompleteRestores
 
     /// <summary>The stacks that do not run because a restore has failed.</summary>
     public static HashSet<string> Down(IStoreView view) => [.. Failed(view).Select(static restore => restore.Stack), .. LeftStopped(view)];
+
+    /// <summary>The stacks whose restore has not ended.</summary>
+    public static HashSet<string> Running(IStoreView view) =>
+    [
+        .. StoredOperations.Active(view).Where(static stored => stored is { Restore: not null, IsCommitted: false })
+            .Select(static stored => VolumeBackups.StackOf(stored.Restore.Volume)).OfType<string>(),
+    ];
 
     /// <summary>Why a stack may not be started, deployed or backed up; null if it may.</summary>
     public static string? WhyBlocked(IStoreView view, string stack)

@@ -51,6 +51,9 @@ internal sealed class LogCollector(
     private long _followedSinceNanos;
     private long _backlogSeenAt;
 
+    // A line has the time of its first piece, so this can be later than the position.
+    private long _newestPieceNanos;
+
     private enum Outcome
     {
         None,
@@ -94,13 +97,16 @@ internal sealed class LogCollector(
             int? tail = stalls > 1 ? TailsAfterTear[Math.Min(stalls - 2, TailsAfterTear.Length - 1)] : null;
             LogPosition before = _position;
             outcome = await ReadAsync(follows: true, outcome == Outcome.TooFast ? TailLines : tail, ct);
-            failures = _position == before ? failures + 1 : 1;
             bool hasStalled = outcome == Outcome.ReachedEnd && _position == before && await HasNewerLineAsync(ct);
             stalls = hasStalled ? stalls + 1 : 0;
+            bool hasAnotherTail = hasStalled && stalls <= TailsAfterTear.Length + 1;
+            failures = _position == before && !hasAnotherTail ? failures + 1 : 1;
             await PauseAsync(outcome == Outcome.TooFast ? SkipTime : Backoff.After(failures, RetryDelay, MaxRetryDelay), _ended.Task, ct);
         }
         await ReadRestAsync(outcome, ct);
     }
+
+    private static long NanosOf(LogMessage message) => message.Timestamp is { } written ? LogFilter.NanosOf(written) : 0;
 
     // Engines may drop the last lines of a log that is followed. With a tail, they do not scan the whole log for them.
     private async Task ReadRestAsync(Outcome outcome, CancellationToken ct)
@@ -140,11 +146,11 @@ internal sealed class LogCollector(
         {
             ArchiveLog.NotRead(logger, source.TaskId, e.Message);
         }
-        return newest > _position.Time;
+        return newest > Math.Max(_position.Time, _newestPieceNanos);
 
         ValueTask NoteAsync(LogMessage message, CancellationToken _)
         {
-            newest = message.Timestamp is { } written ? LogFilter.NanosOf(written) : newest;
+            newest = NanosOf(message);
             return default;
         }
     }
@@ -224,7 +230,7 @@ internal sealed class LogCollector(
         bool isLimited = options.Follow || options.Tail == 0;
         try
         {
-            await controller.LogsAsync(options, (message, _) => joiner.Add(message) is { } line ? PassAsync(line) : default, ct);
+            await controller.LogsAsync(options, JoinAsync, ct);
             foreach (LogLine line in joiner.Rest())
             {
                 await PassAsync(line);
@@ -245,6 +251,12 @@ internal sealed class LogCollector(
         finally
         {
             lines.Complete();
+        }
+
+        ValueTask JoinAsync(LogMessage message, CancellationToken _)
+        {
+            _newestPieceNanos = Math.Max(_newestPieceNanos, NanosOf(message));
+            return joiner.Add(message) is { } line ? PassAsync(line) : default;
         }
 
         async ValueTask PassAsync(LogLine line)

@@ -113,6 +113,18 @@ public sealed class The_logs_that_a_node_keeps : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Have_no_gap_after_a_last_line_that_was_written_slowly()
+    {
+        await RunAsync("web", "t1", task =>
+        {
+            task.Write(Now, "copying... ");
+            task.Write(Now.AddSeconds(5), "done\n");
+        });
+
+        Assert.Equal(["copying... done\n"], await SearchAsync("web"));
+    }
+
+    [Fact]
     public async Task Have_the_last_lines_of_a_task_that_logs_too_fast_and_say_that_others_are_missing()
     {
         var line = ByteString.CopyFromUtf8(new string('x', 16_000) + "\n");

@@ -39,7 +39,7 @@ internal sealed class PatternProgram
         _nodes++;
         return node switch
         {
-            _ when _nodes > MaxNodes => throw new NotSupportedException($"its repetitions expand to more than {MaxNodes} elements"),
+            _ when _nodes > MaxNodes => throw new NotSupportedException($"it repeats too much: more than {MaxNodes} elements"),
             OneCharacter one => Add(new(next, Character: CharacterOf(one.Text))),
             Anchor anchor => Add(new(next, Anchor: anchor.Kind)),
             Sequence sequence => sequence.Items.Reverse().Aggregate(next, (rest, item) => Compile(item, rest)),

@@ -337,12 +337,21 @@ public sealed partial class An_operator_storm : AgentCluster
         {
             Release(newer.Groups[1].Value, to: newer.Groups[2].Value);
         }
+
+        // The cluster was restored in the middle of a move, whose target the user checks and accepts.
+        Match other = Regex.Match(advice, @"volume (\S+) on node \w+ has other data than before");
+        if (attempts > 5 && other.Success)
+        {
+            ReleaseToHome(other.Groups[1].Value);
+        }
         foreach (Match undecided in Regex.Matches(advice, @"of volume (\S+).* was in progress when the cluster was backed up"))
         {
-            string volume = undecided.Groups[1].Value;
-            Release(volume, to: HomeOf(volume, volume == Data ? StormStack.DataPath : SimulatedContainer.ImagePath));
+            ReleaseToHome(undecided.Groups[1].Value);
         }
     }
+
+    private void ReleaseToHome(string volume) =>
+        Release(volume, to: HomeOf(volume, volume == Data ? StormStack.DataPath : SimulatedContainer.ImagePath));
 
     private void Release(string volume, string to) =>
         IgnoreRefusal(() => Volumes.Release(new() { Name = volume, To = to }, null!).GetAwaiter().GetResult());

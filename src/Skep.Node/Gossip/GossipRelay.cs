@@ -65,12 +65,11 @@ internal sealed partial class GossipRelay(
     // Wait until an engine joins, leaves or moves, or the port may be free.
     private async Task ChangeAsync(EngineAddresses engines, StoreSubscription subscription, bool retry, CancellationToken ct)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        using ITimer? timer = retry ? Time.CreateTimer(
-            static source => ((CancellationTokenSource)source!).Cancel(), timeout, RetryPause, Timeout.InfiniteTimeSpan) : null;
+        using var timeout = new CancellationTokenSource(retry ? RetryPause : Timeout.InfiniteTimeSpan, Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         try
         {
-            await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(timeout.Token))
+            await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(either.Token))
             {
                 if (commit.Changes.Aggregate(false, (changed, change) => engines.Note(change) || changed))
                 {

@@ -98,7 +98,10 @@ internal sealed class LogCollector(
             LogPosition before = _position;
             outcome = await ReadAsync(follows: true, outcome == Outcome.TooFast ? TailLines : tail, ct);
             bool hasStalled = outcome == Outcome.ReachedEnd && _position == before && await HasNewerLineAsync(ct);
-            stalls = hasStalled ? stalls + 1 : 0;
+
+            // The tear stays until the file is rotated, so a tail that has passed it is followed by another.
+            int stallsAfterProgress = tail is not null && _position != before ? 2 : 0;
+            stalls = hasStalled ? stalls + 1 : stallsAfterProgress;
             bool hasAnotherTail = hasStalled && stalls <= TailsAfterTear.Length + 1;
             failures = _position == before && !hasAnotherTail ? failures + 1 : 1;
             await PauseAsync(outcome == Outcome.TooFast ? SkipTime : Backoff.After(failures, RetryDelay, MaxRetryDelay), _ended.Task, ct);

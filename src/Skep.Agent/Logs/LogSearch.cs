@@ -89,7 +89,7 @@ internal sealed class LogSearch(LogQuery query, Func<TaskLines, Task> send, Time
         // A runtime would apply the tail before the filter.
         LastLines? tail = IsFiltered && query.HasTail ? new(query.Tail) : null;
         options.Tail = tail is null ? options.Tail : 0;
-        (bool hasLines, bool isPassing) = (false, false);
+        (bool hasLines, bool isPassing, long newest) = (false, false, long.MinValue);
         try
         {
             await FlushIfDueAsync();
@@ -112,11 +112,14 @@ internal sealed class LogSearch(LogQuery query, Func<TaskLines, Task> send, Time
             await AddAsync(task.Source, line);
         }
         _problem ??= tail?.IsCut == true ? $"the tail of task {task.Source.TaskId} is too large: ask for fewer lines" : null;
+
+        // A read of Docker's ends at a torn record, and the archive has what follows.
+        await (hasLines ? SendKeptAsync(earlier, before: long.MaxValue, after: newest) : Task.CompletedTask);
         return hasLines;
 
         async ValueTask PassAsync(LogLine line)
         {
-            isPassing = true;
+            (isPassing, newest) = (true, Math.Max(newest, line.Time));
             timeout.CancelAfter(Timeout.InfiniteTimeSpan);
             if (!hasLines)
             {
@@ -136,14 +139,15 @@ internal sealed class LogSearch(LogQuery query, Func<TaskLines, Task> send, Time
         }
     }
 
-    private async Task SendKeptAsync(IEnumerable<LogSegment> all, long before)
+    private async Task SendKeptAsync(IEnumerable<LogSegment> all, long before, long after = long.MinValue)
     {
-        List<LogSegment> segments = [.. all.Where(s => LogFilter.NanosOf((s.WrittenAt + FileTimeSlack).ToTimestamp()) >= _filter.Since)];
+        long since = Math.Max(_filter.Since, after);
+        List<LogSegment> segments = [.. all.Where(s => LogFilter.NanosOf((s.WrittenAt + FileTimeSlack).ToTimestamp()) >= since)];
         (int first, long skipped) = query.HasTail ? await FindTailAsync(segments, before) : (0, 0);
         foreach (LogSegment segment in segments.Skip(first))
         {
             await ScanAsync(segment, before);
-            foreach (LogLine line in _found.Skip((int)skipped))
+            foreach (LogLine line in _found.Skip((int)skipped).Where(line => line.Time > after))
             {
                 await AddAsync(segment.Source, line);
             }

@@ -110,6 +110,7 @@ public sealed class The_logs_that_a_node_keeps : IAsyncDisposable
         await (keepsRunning ? UntilAsync("it is passed", () => _exported.Contains("after\n")) : EndAsync(task));
 
         Assert.Matches("^before\nskep: .* cannot read them\nafter\n$", string.Concat(await SearchAsync("web")));
+        Assert.Equal(await SearchAsync("web"), await SearchAsync("web", live: task));
     }
 
     [Fact]

@@ -2,13 +2,14 @@
 # eng/package.sh BINARIES DIRECTORY [RUNNABLE]: builds a Debian package and a tarball of BINARIES in DIRECTORY. If they are for another
 # architecture, RUNNABLE has a build for this machine, which generates the manuals.
 # The same programs and sources give the same bytes: names are sorted, owners and times fixed. The projects must have been restored.
+# SKEP_GZIP_LEVEL=1 is three times as fast as the default, 6.
 set -euo pipefail
 [[ $# = [23] ]] || { echo "usage: eng/package.sh BINARIES DIRECTORY [RUNNABLE]" >&2; exit 2; }
 programs=$(realpath "$1") target=$(realpath -m "$2") runnable=$(realpath "${3:-$1}")
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 umask 022
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || echo 0)}
-work=$(mktemp -d)
+work=$(mktemp -d) level=${SKEP_GZIP_LEVEL:-6}
 trap 'rm -rf "$work"' EXIT
 
 # Runs a program as on any machine: what is set on this one would stand in the manual as a default.
@@ -93,7 +94,7 @@ make_deb() {
   (cd "$root" && find usr -type f | LC_ALL=C sort | xargs md5sum >DEBIAN/md5sums)
   fix_times "$root"
   # swarmd itself reads the package when it upgrades, and knows gzip alone.
-  dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$target/skep_${deb_version}_$arch.deb" >/dev/null
+  dpkg-deb --root-owner-group -Zgzip -z"$level" --build "$root" "$target/skep_${deb_version}_$arch.deb" >/dev/null
 }
 
 # For /usr/local, or any directory: manual pages and completion scripts are in their usual places below it.
@@ -104,7 +105,7 @@ make_tarball() {
   mv "$root/share/zsh/vendor-completions" "$root/share/zsh/site-functions"
   sed -i 's|/usr/bin/|/usr/local/bin/|' "$root/lib/systemd/system/swarmd.service"
   fix_times "$root"
-  tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --format=gnu -cf - "$name" | gzip -6n >"$target/$name.tar.gz"
+  tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --format=gnu -cf - "$name" | gzip -n"$level" >"$target/$name.tar.gz"
 }
 
 # Byte 18 of an ELF file names its machine.

@@ -11,6 +11,12 @@ say() { printf '%s\n' "$*" >&2; }
 die() { say "$*"; exit 1; }
 is_root() { [ "$(id -u)" = 0 ]; }
 
+# For this subshell and what it starts, if that is permitted.
+set_niceness() {
+  local subshell=$BASHPID
+  renice -n "$1" -p "$subshell" >/dev/null 2>&1 || true
+}
+
 # Runs a step of the build, and shows the end of its output only if it fails.
 quietly() {
   local name=$1; shift
@@ -135,7 +141,7 @@ prepare_publish() {
 
 # The native compiler keeps little more than one core busy, so two run at once.
 finish_publish() {
-  publish_built swarmctl &
+  { set_niceness 0; publish_built swarmctl; } &
   local client=$!
   publish_built swarmd
   publish_built Skep.Supervisor

@@ -8,7 +8,7 @@ trap 'rm -rf "$work"' EXIT
 dpkg-deb --extract "$1" "$work/files"
 arch=$(dpkg-deb --field "$1" Architecture | sed 's/amd64/x86_64/; s/arm64/aarch64/')
 SOURCE_DATE_EPOCH=$(stat -c %Y "$work/files/usr/bin/swarmd") rpmbuild --quiet -bb --target "$arch-linux" \
-  --define "_topdir $work" --define "_dbpath $work/db" --define "_binary_payload w6.gzdio" \
+  --define "_topdir $work" --define "_dbpath $work/db" --define "_binary_payload w${SKEP_GZIP_LEVEL:-6}.gzdio" \
   --define "_buildhost skep" --define "use_source_date_epoch_as_buildtime 1" \
   --define "skep_files $work/files" --define "skep_version $(dpkg-deb --field "$1" Version)" \
   "$(dirname "${BASH_SOURCE[0]}")/../packaging/skep.spec"

@@ -51,8 +51,7 @@ public sealed class ManagerParts : IAsyncDisposable
     /// <inheritdoc cref="DeploymentsArea"/>
     public DeploymentsArea Deployments { get; }
 
-    /// <summary>Passes each gRPC service to the visitor.</summary>
-    public void VisitServices(IServiceVisitor visitor) => _manager.VisitServices(visitor);
+    public IReadOnlyList<object> GrpcServices => _manager.Services;
 
     /// <summary>How many problems there are of each kind and severity. Only the leader knows them all.</summary>
     public IEnumerable<KeyValuePair<(string Kind, ProblemSeverity Severity), int>> CountProblems() =>

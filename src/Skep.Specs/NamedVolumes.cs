@@ -101,6 +101,18 @@ public static class NamedVolumes
     public static bool IsPerSlot(Mount mount, SwarmTask task) =>
         NameInSlot(mount, task, task.Slot) != NameInSlot(mount, task, task.Slot > 1 ? task.Slot - 1 : task.Slot + 1);
 
+    /// <summary>The mounts of the local volumes of which each slot has its own.</summary>
+    public static IEnumerable<Mount> PerSlotMountsOf(ServiceSpec spec) => (spec.Task?.Container?.Mounts ?? [])
+        .Where(mount => IsLocal(mount) && IsPerSlot(mount, new() { ServiceAnnotations = spec.Annotations, Slot = 1 }));
+
+    /// <summary>The names that a mount's volume can have, also in slots that the service no longer has.</summary>
+    public static IEnumerable<string> NamesInAllSlots(Mount mount, Annotations? service)
+    {
+        int slots = mount.Source.Contains("{{", StringComparison.Ordinal) ? MaxSlots : 1;
+        return Enumerable.Range(1, slots).Select(slot => NameInSlot(mount, new() { ServiceAnnotations = service }, (ulong)slot))
+            .OfType<string>().Distinct();
+    }
+
     /// <summary>Whether an engine has made a name up. Nodes report such a volume only once a task has mounted it.</summary>
     public static bool IsAnonymous(string name) => name.Length == 64 && name.All(char.IsAsciiHexDigitLower);
 

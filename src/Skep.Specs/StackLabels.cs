@@ -17,6 +17,11 @@ public static class StackLabels
     /// <summary>Skep's own: the ID of the node on which the service's whole stack is kept.</summary>
     public const string Node = "skep.stack.node";
 
+    /// <summary>Skep's own: marks a network or secret that the teams may use with which its stack is shared.</summary>
+    public const string Exported = "skep.exported";
+
+    public static bool IsExported(Annotations? annotations) => annotations?.Labels.GetValueOrDefault(Exported) == "true";
+
     /// <summary>The stack that an object belongs to, or null.</summary>
     public static string? StackOf(Annotations? annotations) => annotations?.Labels.GetValueOrDefault(Namespace);
 }

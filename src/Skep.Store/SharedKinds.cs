@@ -34,6 +34,13 @@ public static class SharedKinds
     /// <summary>The owner, volumes and grants of each stack that has any, by <see cref="KeyOfStack"/>.</summary>
     public static StoredKind<StackAccess> StackAccess { get; } = new("skep.stack-access.v1", V1.StackAccess.Parser);
 
+    /// <summary>The generated values and the package of each stack that has any, by <see cref="KeyOfStack"/>.</summary>
+    public static StoredKind<StoredInstallation> Installations { get; } =
+        new(ConfidentialKinds.Prefix + "installation.v1", StoredInstallation.Parser);
+
+    /// <summary>The entry of a stack in <see cref="Installations"/>, or null.</summary>
+    public static StoredInstallation? InstallationOf(IStoreView view, string stack) => Installations.Find(view, KeyOfStack(stack));
+
     /// <summary>The entry of a stack in <see cref="StackAccess"/>, or an empty one.</summary>
     public static StackAccess AccessOf(IStoreView view, string stack) =>
         StackAccess.Find(view, KeyOfStack(stack)) ?? new() { Name = stack };

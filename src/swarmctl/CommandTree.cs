@@ -4,6 +4,7 @@ using System.Reflection;
 using Skep.CommandLine;
 using Skep.Specs.Flags;
 using Swarmctl.Alerts;
+using Swarmctl.Catalog;
 using Swarmctl.Clusters;
 using Swarmctl.Connection;
 using Swarmctl.Contexts;
@@ -44,6 +45,7 @@ internal static class CommandTree
     [
         ("alert", AlertCommands.Receivers),
         ("audit", AuditCommand.Make),
+        ("catalog", CatalogCommands.All),
         ("cluster", ClusterCommands.All),
         ("config", () => new ConfigCommands().All("Manage configuration files for tasks")),
         ("console", ConsoleCommand.Make),
@@ -141,7 +143,7 @@ internal static class CommandTree
                 throw new UserException($"{parsed.Errors[0].Message}\nRun '{HelpText.PathOf(command, Program)} --help' for usage.");
             }
             if (first is "dataplane" or "gui" || command.Name is NodeAddCommand.Name or DeployCommand.Name
-                || (first, command.Name) is ("stack", "rollback")
+                || (first, command.Name) is ("stack", "rollback") or ("catalog", "install" or "upgrade" or "build")
                 || (first == "service" && parsed.GetResult(FollowFlags.Detach) is { } detach
                     && !detach.GetValueOrDefault<bool>() && around.IsTerminal()))
             {

@@ -14,6 +14,9 @@ internal static class HelpExamples
         ],
         ["alert"] = ["swarmctl alert add ops --type slack --url-file slack-url.txt", "swarmctl alert test ops"],
         ["audit"] = ["swarmctl audit --limit 20"],
+        ["catalog"] = ["swarmctl catalog show postgres", "swarmctl catalog install postgres db --set REPOSITORY=offsite"],
+        ["catalog source"] = ["swarmctl catalog source add mine packages/"],
+        ["catalog upgrade"] = ["swarmctl catalog upgrade db --set MEMBERS=3"],
         ["cluster"] = ["swarmctl cluster status", "swarmctl cluster inspect default"],
         ["cluster backup"] =
         [
@@ -108,6 +111,8 @@ internal static class HelpExamples
             "swarmctl stack deploy -c compose.yaml -c production.yaml --env-file production.env --prune shop",
         ],
         ["stack export"] = ["swarmctl stack export shop", "swarmctl stack export --deployment 7 --output shop-7 shop"],
+        ["stack share"] = ["swarmctl stack share db team=shop"],
+        ["stack values"] = ["swarmctl stack values db PASSWORD"],
         ["stack grant"] = ["swarmctl stack grant --owner team=shop shop uses=streams bind=/srv/certs:ro"],
         ["stack grants"] = ["swarmctl stack grants shop"],
         ["stack logs"] =

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
+using System.Text;
 using System.Text.Json.Nodes;
 
 namespace Skep.Cluster.Tests;
@@ -16,19 +17,21 @@ public sealed class HTTP_clients(SharedCluster fixture) : ClusterTest(fixture)
         int port = Ports.Free();
         using var backend = new TcpListener(IPAddress.Loopback, port);
         backend.Start();
+        using var done = new CancellationTokenSource();
+        Task responding = RespondAsync(backend, done.Token);
         await Cluster.CreateAsync("site", "exec sleep 100000", "--route", $"site.test:{port}");
         await Cluster.RunsAsync("site", 1);
 
         foreach (Daemon router in Cluster.Daemons)
         {
-            Task<string?> requestLine = RespondOnceAsync(backend);
             await Wait.Until(
                 $"{router.Name} routes the request",
                 async () => await GetAsync(router, "site.test") == HttpStatusCode.NoContent,
                 Cluster.LogsAsync);
-            Assert.Equal("GET /page HTTP/1.1", await requestLine);
             Assert.Equal(HttpStatusCode.NotFound, await GetAsync(router, "other.test"));
         }
+        await done.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => responding);
         await Cluster.RemoveAsync("site");
     }
 
@@ -55,13 +58,23 @@ public sealed class HTTP_clients(SharedCluster fixture) : ClusterTest(fixture)
         }
     }
 
-    private static async Task<string?> RespondOnceAsync(TcpListener backend)
+    // A router probes a task that is slow to respond, so not every connection has the test's request.
+    private static async Task RespondAsync(TcpListener backend, CancellationToken ct)
     {
-        using TcpClient connection = await backend.AcceptTcpClientAsync();
-        using var reader = new StreamReader(connection.GetStream());
-        string? requestLine = await reader.ReadLineAsync();
-        await connection.GetStream().WriteAsync("HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n"u8.ToArray());
-        return requestLine;
+        while (true)
+        {
+            using TcpClient connection = await backend.AcceptTcpClientAsync(ct);
+            using var reader = new StreamReader(connection.GetStream());
+            try
+            {
+                string status = await reader.ReadLineAsync(ct) == "GET /page HTTP/1.1" ? "204 No Content" : "400 Bad Request";
+                await connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nConnection: close\r\n\r\n"), ct);
+            }
+            catch (IOException e)
+            {
+                TestContext.Current.TestOutputHelper?.WriteLine($"A router has given up a connection: {e.Message}");
+            }
+        }
     }
 
     private static async Task<HttpStatusCode> GetAsync(Daemon router, string host)

@@ -8,6 +8,8 @@ namespace Skep.TestEngine;
 /// </summary>
 public sealed class LanMachine
 {
+    private const int SigCont = 18, SigStop = 19;
+
     private readonly int _number;
     private readonly Namespaces _own;
     private readonly Namespaces _switch;
@@ -67,6 +69,11 @@ public sealed class LanMachine
 
     /// <summary>Makes the switch drop larger packets to and from the machine, without telling the sender.</summary>
     public Task SetSwitchMtuAsync(int mtu) => _switch.RunAsync($"ip link set {SwitchPort} mtu {mtu}");
+
+    /// <summary>Suspends all processes and containers. The kernel still accepts connections and forwards packets.</summary>
+    public void Freeze() => _own.SignalAll(SigStop);
+
+    public void Thaw() => _own.SignalAll(SigCont);
 
     /// <summary>Kills all processes and containers. The kernel's network state and /run are lost.</summary>
     public async Task PowerOffAsync()

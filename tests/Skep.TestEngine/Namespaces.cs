@@ -69,6 +69,17 @@ internal sealed class Namespaces(string directory)
         await Tool.EndAsync(holder);
     }
 
+    /// <summary>Signals every process in the network namespace and their descendants, except the one that holds the namespaces.</summary>
+    public void SignalAll(int signal)
+    {
+        // A process may start another one meanwhile.
+        HashSet<int> done = [ProcessId];
+        while (ProcessesIn(NetworkOf(ProcessId)!).Where(done.Add).ToList() is { Count: > 0 } next)
+        {
+            next.ForEach(pid => _ = Kill(pid, signal));
+        }
+    }
+
     private static List<int> ProcessesIn(string network)
     {
         int[] all =

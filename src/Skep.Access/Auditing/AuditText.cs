@@ -58,6 +58,10 @@ internal static class AuditText
             GetStackRequest r => ("", UserText.Short(r.Name)),
             StopStackRequest r => ("", UserText.Short(r.Name)),
             GrantStackRequest r => ("", UserText.Short(r.Name)),
+            GetStackValuesRequest r => ("", UserText.Short(r.Name)),
+            ShareStackRequest r => ("", UserText.Short(r.Name)),
+            PutCatalogSourceRequest r => ("", PlainName(r.Name)),
+            RemoveCatalogSourceRequest r => ("", PlainName(r.Name)),
             StackInRepository r => ("", UserText.Short(r.Stack)),
             RestoreStackRequest r => ("", UserText.Short(r.From?.Stack ?? "")),
             NamedRepository r => ("", PlainName(r.Name)),
@@ -131,6 +135,9 @@ internal static class AuditText
             + $"{UserText.Count(stack.Networks.Count, "network")}, {UserText.Count(stack.Secrets.Count, "secret")}, "
             + $"{UserText.Count(stack.Configs.Count, "config")}{(r.Prune ? "; prunes" : "")}",
         GrantStackRequest r => Describe(r),
+        ShareStackRequest r => UserText.List(
+            r.Add.Select(static team => $"with {UserText.Short(team)}")
+                .Concat(r.Remove.Select(static team => $"not with {UserText.Short(team)}"))),
         RestoreStackRequest r => Describe(r),
         StopStackRequest { Force: true } => "forced",
         PushImageRequest r => r.Digest[..Math.Min(r.Digest.Length, "sha256:".Length + 64)],

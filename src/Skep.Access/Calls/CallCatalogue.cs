@@ -119,6 +119,8 @@ public static class CallCatalogue
             ("Stop", Write(Checked<StopStackRequest>(Operate.Name, StackChecks.Stop))),
             ("Start", Write(Checked<GetStackRequest>(Operate.Name, StackChecks.Start))),
             ("Grant", Write(Everywhere(Administer))),
+            ("Share", Write(Checked<ShareStackRequest>(WholeStack, InstallationChecks.Share))),
+            ("GetValues", Write(Checked<GetStackValuesRequest>(WholeStack, InstallationChecks.GetValues))),
             ("FindDirectories", AtLeader(Everywhere(Administer))),
             ("List", Read(Narrowed<ListStacksRequest>(static r => r.AnyLabel))),
             ("Remove", Write(Checked<RemoveStackRequest>("the permissions to remove each of its objects", StackChecks.Remove)))),
@@ -134,6 +136,13 @@ public static class CallCatalogue
             nameof(BackupRepositories), static () => BackupRepositories.Descriptor,
             ("List", Read(Checked<ListRepositoriesRequest>(View.Name, StackBackupChecks.ListRepositories))),
             ("Put Remove", Write(Everywhere(Administer)))),
+        .. Own(
+            nameof(PackageCatalog), static () => PackageCatalog.Descriptor,
+            ("Search Show", Read(Somewhere(View))),
+            ("Prepare", AtLeader(Checked<PreparePackageRequest>(
+                $"{Operate.Name}; for an installed package, {WholeStack}", InstallationChecks.Prepare))),
+            ("ListSources", Read(Everywhere(View))),
+            ("PutSource RemoveSource", Write(Everywhere(Administer)))),
         .. Own(nameof(ComposeFiles), static () => ComposeFiles.Descriptor, ("Translate", Local with { Users = Somewhere(View) })),
     ];
 

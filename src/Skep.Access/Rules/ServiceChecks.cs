@@ -173,9 +173,13 @@ internal static class ServiceChecks
         {
             return;
         }
-        if (!caller.Has(Permission.Operate, network?.Annotations))
+        if (!caller.Has(Permission.Operate, network?.Annotations) && !InstallationChecks.IsShared(caller, network?.Annotations))
         {
             string needed = $"{Permission.Operate.Name} for one of its labels, or for the whole cluster";
+            if (caller.Deployment is not null && InstallationChecks.RemedyFor(caller, network?.Annotations) is { } remedy)
+            {
+                throw caller.At("task.networks").Lacks($"joining network {id}", needed, remedy);
+            }
             throw permissions.Refuse($"joining network {id}", needed, "task.networks", caller.Deployment is null ? null : grant);
         }
         RequestChecks.RequireOverlay(caller, network);
@@ -245,7 +249,12 @@ internal static class ServiceChecks
         OptionsOfData(spec, permissions).ToList().ForEach(permissions.Require);
         foreach (string id in container.Secrets.Concat(process.Secrets).Select(static s => s.SecretId).Concat(Ids(ResourceType.Secret)))
         {
-            caller.Require<Secret>(Permission.Secrets, id, $"using secret {id}");
+            Annotations? secret = caller.View.Get<Secret>(id)?.Spec?.Annotations;
+            if (!InstallationChecks.IsShared(caller, secret))
+            {
+                string? remedy = caller.Deployment is null ? null : InstallationChecks.RemedyFor(caller, secret);
+                caller.Require(Permission.Secrets, secret, $"using secret {id}", remedy);
+            }
         }
         foreach (string id in container.Configs.Concat(process.Configs).Select(static c => c.ConfigId).Concat(Ids(ResourceType.Config)))
         {

@@ -146,7 +146,7 @@ internal static class StackChecks
             Service? stored = caller.View.ByName<Service>(spec?.Annotations?.Name ?? "");
             ServiceChecks.RestoreHidden(stored is not null && cluster.Owns(stored) ? stored : null, spec);
         }
-        var stack = new ResolvedStack(request, cluster);
+        var stack = new ResolvedStack(request, cluster, values: InstallationChecks.Deploy(caller, request.Stack, access));
         IEnumerable<ResolvedService> changed =
             stack.Services.Where(static s => s.Stored is null || ServiceChecks.ChangesProgram(s.Spec, s.Stored.Spec));
         List<string> topicGrants = StackBackupChecks.FindMissingGrants(caller, request, access, isRestore);

@@ -6,6 +6,7 @@ using Skep.Agent.Channels;
 using Skep.Agent.Executors;
 using Skep.Agent.Tasks;
 using Skep.Networking;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Agent.Connections;
@@ -168,8 +169,7 @@ internal sealed class ConnectionListener(
         }
 
         TaskManager? task = worker.Managers.FirstOrDefault(m => m.Current.Id == request.TaskId);
-        TaskState expected = request.Exec is { Attach: true } ? TaskState.Starting : TaskState.Running;
-        if (task?.Controller is not { } controller || task.Current.Status.State != expected)
+        if (task?.Controller is not { } controller || !ConnectableTasks.Accepts(task.Current, request))
         {
             return new ConnectionEnd { ExitCode = CommandConnection.CannotRun, Error = "the task is no longer running on its node" };
         }

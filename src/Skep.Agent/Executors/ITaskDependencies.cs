@@ -15,8 +15,8 @@ public interface ITaskDependencies
     /// <summary>The node's networking; null where there is none.</summary>
     ITaskNetwork? Network => null;
 
-    /// <summary>Shows in a running task's status how it differs from its spec; an empty text means that it does not.</summary>
-    Task ReportMismatchAsync(string mismatch) => Task.CompletedTask;
+    /// <summary>Shows in a running task's status that it is unhealthy, or differs from its spec; an empty text removes that.</summary>
+    Task ReportProblemAsync(string problem) => Task.CompletedTask;
 
     /// <summary>Returns a secret's content.</summary>
     /// <exception cref="TaskRejectedException">The node has not received it, or its template is invalid.</exception>

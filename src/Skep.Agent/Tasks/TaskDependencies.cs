@@ -18,9 +18,9 @@ internal sealed class TaskDependencies(AssignedObjects objects, SwarmTask task, 
 
     public ITaskNetwork? Network { get; init; }
 
-    public Func<string, Task> OnMismatch { get; init; } = static _ => Task.CompletedTask;
+    public Func<string, Task> OnProblem { get; init; } = static _ => Task.CompletedTask;
 
-    public Task ReportMismatchAsync(string mismatch) => OnMismatch(mismatch);
+    public Task ReportProblemAsync(string problem) => OnProblem(problem);
 
     public ReadOnlyMemory<byte> GetSecret(SecretReference reference)
     {

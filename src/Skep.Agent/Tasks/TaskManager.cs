@@ -33,7 +33,7 @@ internal sealed class TaskManager : IDisposable
     private Task? _release;
     private Task? _watchingImageVolumes;
     private string _portProblem = "";
-    private string _mismatch = "";
+    private string _containerProblem = "";
 
     // The error of a running task whose runtime responds: the two above.
     private string _note = "";
@@ -117,10 +117,10 @@ internal sealed class TaskManager : IDisposable
         return ShowNotesAsync();
     }
 
-    /// <inheritdoc cref="ITaskDependencies.ReportMismatchAsync"/>
-    public ValueTask NoteMismatchAsync(string mismatch)
+    /// <inheritdoc cref="ITaskDependencies.ReportProblemAsync"/>
+    public ValueTask NoteContainerProblemAsync(string problem)
     {
-        Volatile.Write(ref _mismatch, mismatch);
+        Volatile.Write(ref _containerProblem, problem);
         return ShowNotesAsync();
     }
 
@@ -199,7 +199,7 @@ internal sealed class TaskManager : IDisposable
         TaskStatus status;
         lock (_gate)
         {
-            string note = string.Join("; ", ((string[])[_portProblem, _mismatch]).Where(static text => text.Length > 0));
+            string note = string.Join("; ", ((string[])[_portProblem, _containerProblem]).Where(static text => text.Length > 0));
             if (_note == note)
             {
                 return;

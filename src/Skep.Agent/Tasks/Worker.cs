@@ -258,7 +258,7 @@ internal sealed class Worker : IAsyncDisposable
             {
                 Display = Displays.OpenFor(expanded),
                 Network = endpoint,
-                OnMismatch = mismatch => NoteAsync(task.Id, manager => manager.NoteMismatchAsync(mismatch)),
+                OnProblem = problem => NoteAsync(task.Id, manager => manager.NoteContainerProblemAsync(problem)),
             });
             if (status.State < TaskState.Accepted)
             {

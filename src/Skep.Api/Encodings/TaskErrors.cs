@@ -22,6 +22,9 @@ public static class TaskErrors
     /// <summary>The error of a STARTING task that would be unhealthy, but for the start period of its service's defaults.</summary>
     public const string NotHealthyYet = "its health check is failing, and has 10 minutes from the start to pass; see the service's logs";
 
+    /// <summary>The error of a RUNNING task that is being stopped as unhealthy, or has replicated volumes and failed a check.</summary>
+    public const string CheckFailing = "its health check is failing; see the service's logs";
+
     /// <summary>The advice in an error that only a restart of the container engine repairs.</summary>
     public const string RestartEngine = "restart the engine";
 
@@ -56,6 +59,9 @@ public static class TaskErrors
     /// <summary>Whether a task is RUNNING, and its node does not know better.</summary>
     public static bool IsAlive(TaskStatus? status) =>
         status?.State == Docker.Swarmkit.V1.TaskState.Running && !status.Err.EndsWith(ProcessExited, StringComparison.Ordinal);
+
+    public static bool IsFailingItsCheck(TaskStatus? status) =>
+        status?.State == Docker.Swarmkit.V1.TaskState.Running && status.Err.Contains(CheckFailing, StringComparison.Ordinal);
 
     public static bool IsOutOfMemory(string error) => IsExit(error) && error.Contains($"): {OutOfMemory}", StringComparison.Ordinal);
 

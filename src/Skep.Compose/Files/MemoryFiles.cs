@@ -2,14 +2,19 @@ namespace Skep.Compose.Files;
 
 /// <summary>Files in memory. A directory exists if a file is below it, or if its path is listed with a trailing slash.</summary>
 /// <param name="files">The contents, by absolute path.</param>
-public sealed class MemoryFiles(IReadOnlyDictionary<string, byte[]> files) : IComposeFiles
+/// <param name="modes">The permission bits of those files that do not have the default ones.</param>
+public sealed class MemoryFiles(IReadOnlyDictionary<string, byte[]> files, IReadOnlyDictionary<string, uint>? modes = null) : IComposeFiles
 {
     private const uint FileMode = 0b110_100_100, DirectoryMode = 0b111_101_101;
 
-    public FileEntry Stat(string path) =>
-        !path.EndsWith('/') && files.TryGetValue(path, out byte[]? content) ? new(FileKind.File, content.Length, FileMode)
-        : Below(path).Any() ? new(FileKind.Directory, Mode: DirectoryMode)
-        : new(FileKind.Missing);
+    public FileEntry Stat(string path)
+    {
+        if (!path.EndsWith('/') && files.TryGetValue(path, out byte[]? content))
+        {
+            return new(FileKind.File, content.Length, modes?.GetValueOrDefault(path, FileMode) ?? FileMode);
+        }
+        return Below(path).Any() ? new(FileKind.Directory, Mode: DirectoryMode) : new(FileKind.Missing);
+    }
 
     public byte[] Read(string path, int maxBytes) =>
         !files.TryGetValue(path, out byte[]? content) ? throw new FileNotFoundException($"{path} does not exist")

@@ -35,7 +35,13 @@ public static class ComposeReader
         string name = variables[Discovery.NameVariable] = Discovery.Name(input, [.. documents.Select(static d => d.Document)], scope);
 
         // Each step runs only on valid input, so that one mistake gives one error.
+        var inputs = new Inputs(documents.Select(static d => d.Document), variables, sources);
+        if (sources.Problems.HasErrors)
+        {
+            return null;
+        }
         MapNode root = new Loader(sources).Load(documents, scope);
+        inputs.CheckEmbeddedValues();
         if (sources.Problems.HasErrors)
         {
             return null;

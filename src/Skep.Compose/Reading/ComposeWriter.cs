@@ -25,7 +25,15 @@ public static partial class ComposeWriter
     public static string Yaml(ComposeProject project)
     {
         var yaml = new StringBuilder();
-        WriteYaml(yaml, project.Root, 0, isOnNewLine: false);
+        WriteYaml(yaml, project.Root, 0, isOnNewLine: false, Literal);
+        return yaml.ToString();
+    }
+
+    /// <summary>Writes a document whose variables have not been replaced, so its dollar signs stay as they are.</summary>
+    internal static string Yaml(MapNode document)
+    {
+        var yaml = new StringBuilder();
+        WriteYaml(yaml, document, 0, isOnNewLine: false, static scalar => scalar.Kind == ScalarKind.Null ? "null" : scalar.Text);
         return yaml.ToString();
     }
 
@@ -60,7 +68,7 @@ public static partial class ComposeWriter
     }
 
     /// <param name="isOnNewLine">False if the first entry continues the current line, as it does after a list's dash.</param>
-    private static void WriteYaml(StringBuilder yaml, ComposeNode node, int indent, bool isOnNewLine)
+    private static void WriteYaml(StringBuilder yaml, ComposeNode node, int indent, bool isOnNewLine, Func<ScalarNode, string> textOf)
     {
         IEnumerable<(string Prefix, ComposeNode Value)> entries = node is MapNode map
             ? Sorted(map, indent == 0).Select(static entry => (Quoted(entry.Key) + ":", entry.Value))
@@ -71,14 +79,14 @@ public static partial class ComposeWriter
             isOnNewLine = true;
             string? inline = value switch
             {
-                ScalarNode scalar => scalar.Kind == ScalarKind.Text ? Quoted(Literal(scalar)) : Literal(scalar),
+                ScalarNode scalar => scalar.Kind == ScalarKind.Text ? Quoted(textOf(scalar)) : textOf(scalar),
                 MapNode { Entries.Count: 0 } => "{}",
                 ListNode { Items.Count: 0 } => "[]",
                 _ => null,
             };
             if (inline is null)
             {
-                WriteYaml(yaml.Append(node is MapNode ? '\n' : ' '), value, indent + 2, node is MapNode);
+                WriteYaml(yaml.Append(node is MapNode ? '\n' : ' '), value, indent + 2, node is MapNode, textOf);
             }
             else
             {

@@ -15,7 +15,10 @@ internal sealed class Loader(Sources sources)
     /// <summary>Returns the merged documents, without tags.</summary>
     public MapNode Load(IEnumerable<(string Path, MapNode Document)> documents, Scope scope)
     {
-        var interpolation = new Interpolation(scope.File.Variables.GetValueOrDefault, sources.Budget, sources.Problems);
+        var interpolation = new Interpolation(scope.File.Variables.GetValueOrDefault, sources.Budget, sources.Problems)
+        {
+            OnUse = (name, key) => Inputs.NoteUse(sources.Used, name, key),
+        };
         ComposeNode? merged = null;
         foreach ((string path, MapNode document) in documents)
         {

@@ -1,6 +1,7 @@
 using Skep.Compose.Model;
 using Skep.Compose.Schema;
 using Skep.Compose.Syntax;
+using Skep.Specs;
 using Skep.Specs.Labels;
 
 namespace Skep.Compose.Reading;
@@ -33,8 +34,12 @@ internal static class Resources
                     scope["services"][service][section].Error(at, $"the {section[..^1]} {Nodes.Quote(name)} is not defined{advice}");
                 }
             }
+            foreach ((string name, ComposeNode exported) in defined.Entries.Where(entry => section == "secrets" && IsExported(entry.Value)))
+            {
+                used[name] = used.GetValueOrDefault(name) ?? Named((MapNode)exported, section, name, stack, scope[section][name]);
+            }
             var mentioned = all.Entries.Values.SelectMany(service => References(service, section, defined))
-                .Select(static r => r.Name).ToHashSet();
+                .Select(static r => r.Name).Concat(used.Keys).ToHashSet();
             foreach ((string name, ComposeNode unused) in defined.Entries.Where(entry => !mentioned.Contains(entry.Key)))
             {
                 scope[section][name].Warning(unused.At, $"no service uses this {section[..^1]}, so it is ignored");
@@ -43,6 +48,8 @@ internal static class Resources
         }
         return root;
     }
+
+    private static bool IsExported(ComposeNode resource) => resource.Get("labels").Text(StackLabels.Exported) == "true";
 
     private static MapNode? Implicit(string section, string name, Location at) =>
         section == "networks" && name == "default" ? Nodes.Map(at).With("ipam", Nodes.Map(at)) : null;

@@ -10,13 +10,17 @@ internal sealed class Interpolation(Func<string, string?> lookup, Budget budget,
     private string _text = "";
     private int _position;
     private Location _at;
+    private string _key = "";
+
+    /// <summary>Is told of each variable that is replaced, and of the nearest key above it.</summary>
+    public Action<string, string>? OnUse { get; init; }
 
     /// <summary>Replaces the variables in all values. Keys stay as they are.</summary>
     public ComposeNode Apply(ComposeNode node) => node switch
     {
         ScalarNode { Kind: ScalarKind.Text } scalar when scalar.Text.Contains('$') => scalar with { Text = Apply(scalar.Text, scalar.At) },
         ListNode list => new ListNode(list.At, [.. list.Items.Select(Apply)]),
-        MapNode map => map.Select((_, value) => Apply(value)),
+        MapNode map => map.Select(ApplyBelow),
         TaggedNode { Value: { } value } => new TaggedNode(node.At, Apply(value)),
         _ => node,
     };
@@ -31,6 +35,14 @@ internal sealed class Interpolation(Func<string, string?> lookup, Budget budget,
             Error("invalid variable: expected ${NAME}, or a form such as ${NAME:-default} or ${NAME:?message}; write $$ for a dollar sign");
         }
         return result.ToString();
+    }
+
+    private ComposeNode ApplyBelow(string key, ComposeNode value)
+    {
+        (string outer, _key) = (_key, key);
+        ComposeNode replaced = Apply(value);
+        _key = outer;
+        return replaced;
     }
 
     private char Current => _position < _text.Length ? _text[_position] : '\0';
@@ -76,6 +88,10 @@ internal sealed class Interpolation(Func<string, string?> lookup, Budget budget,
         }
         string name = _text[start.._position];
         string? value = output is null ? null : lookup(name);
+        if (value is not null)
+        {
+            OnUse?.Invoke(name, _key);
+        }
         if (!isBraced || Take('}'))
         {
             if (output is not null && value is null)

@@ -13,7 +13,7 @@ internal static class BackupKeys
 
     public static void Apply(StackDraft stack)
     {
-        Setting extension = Mapping(stack.Root["x-skep"], "backup and topics");
+        Setting extension = Mapping(stack.Root["x-skep"], "backup, topics, and those of a package");
         Setting topics = extension["topics"];
         stack.Spec.Topics.Add(topics.Texts.Distinct().Order(StringComparer.Ordinal));
         Report(topics.Whole(), BackupRules.WhyInvalidTopics(stack.Spec.Topics));

@@ -5,6 +5,7 @@ using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Notations;
+using Skep.Specs.Stacks;
 
 namespace Skep.Compose.Translation;
 
@@ -29,6 +30,9 @@ internal sealed class DataObjects
     private readonly StackDraft _stack;
     private readonly Dictionary<(string Kind, string Key), string> _names = [];
     private readonly HashSet<string> _shipped = [];
+
+    // Their content has a generated value, and any viewer can read a config.
+    private readonly HashSet<string> _configsAsSecrets = [];
     private long _totalBytes;
 
     public DataObjects(StackDraft stack)
@@ -42,7 +46,7 @@ internal sealed class DataObjects
             foreach (Setting keys in stack.Root[kind + "s"].Entries)
             {
                 string name = _names[(kind, keys.Key)] = stack.NameOf(keys);
-                if (!used.Contains(keys.Key))
+                if (!used.Contains(keys.Key) && !IsExported(keys))
                 {
                     // Only a build uses it, so it must not reach the cluster.
                     keys.Whole();
@@ -50,7 +54,10 @@ internal sealed class DataObjects
                 else if (!StackDraft.IsExternal(keys))
                 {
                     string? driver = keys["template_driver"].Parse(static text => Scalars.ParseChoice(text, [TemplateDriver]));
-                    Add(kind, new() { Name = name, Labels = { stack.Labels(keys["labels"]) } }, DataOf(kind, keys), driver, keys);
+                    byte[]? data = DataOf(kind, keys);
+                    bool isSecret = kind == Secret || SecretValues.NamesIn(data).Any(stack.IsGenerated);
+                    _configsAsSecrets.UnionWith(isSecret && kind == Config ? [name] : []);
+                    Add(isSecret ? Secret : Config, new() { Name = name, Labels = { stack.Labels(keys["labels"]) } }, data, driver, keys);
                 }
             }
         }
@@ -64,6 +71,12 @@ internal sealed class DataObjects
         }
         foreach ((string name, FileTarget file) in References(service, Config))
         {
+            if (_configsAsSecrets.Contains(name))
+            {
+                file.Name = Path.Combine("/", file.Name);
+                service.Container.Secrets.Add(new SecretReference { SecretId = name, SecretName = name, File = file });
+                continue;
+            }
             service.Container.Configs.Add(new ConfigReference { ConfigId = name, ConfigName = name, File = file });
         }
         if (LabelKeys.CertificateOf(service) is { } key && _names.TryGetValue((Secret, key), out string? certificate))
@@ -83,6 +96,17 @@ internal sealed class DataObjects
         service.For($"task.container.configs[{service.Container.Configs.Count}]", origin);
         service.Container.Configs.Add(new ConfigReference { ConfigId = name, ConfigName = name, File = target });
     }
+
+    /// <summary>Adds the secret that has nothing but a generated value, and returns its name.</summary>
+    public string AddValue(string variable, Setting origin)
+    {
+        string name = _stack.GeneratedName($"value {variable}");
+        byte[] data = Encoding.UTF8.GetBytes(SecretValues.ReferenceTo(variable));
+        Add(Secret, new() { Name = name, Labels = { _stack.Labels() } }, data, driver: null, origin);
+        return name;
+    }
+
+    private static bool IsExported(Setting keys) => keys["labels"].Pairs.GetValueOrDefault(StackLabels.Exported) == "true";
 
     private static string Owner(Setting id) => id.Parse(static text => text.All(char.IsAsciiDigit)
         ? text

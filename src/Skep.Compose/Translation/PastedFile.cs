@@ -54,7 +54,7 @@ public static class PastedFile
             return new() { Problems = { problems.All } };
         }
         project = project with { KnownVolumes = edited.VolumePaths.Distinct().ToDictionary(PathOf, edited.PinnedPaths.Contains) };
-        var kept = new KeptFiles(edited, files);
+        var kept = new MemoryFiles(contents, edited.Files.ToDictionary(static file => PathOf(file.Path), static file => file.Mode));
         StackSpec? stack = StackTranslator.Translate(project, new OnlyKeptFiles(edited, kept), problems);
         ReportIgnoredKeys(project, problems, wasBuilt: edited.HasBuilds);
         if (problems.HasErrors)
@@ -98,21 +98,8 @@ public static class PastedFile
         }
     }
 
-    // Files in memory, with the modes that the source has for them.
-    private sealed class KeptFiles(StackSource source, MemoryFiles files) : IComposeFiles
-    {
-        private readonly Dictionary<string, uint> _modes = source.Files.ToDictionary(static f => PathOf(f.Path), static f => f.Mode);
-
-        public FileEntry Stat(string path) =>
-            _modes.TryGetValue(path, out uint mode) ? files.Stat(path) with { Mode = mode } : files.Stat(path);
-
-        public byte[] Read(string path, int maxBytes) => files.Read(path, maxBytes);
-
-        public IEnumerable<string> List(string directory) => files.List(directory);
-    }
-
     // The user may have other files, so they must not count as missing: a missing directory would become an empty volume.
-    private sealed class OnlyKeptFiles(StackSource source, KeptFiles files) : IComposeFiles
+    private sealed class OnlyKeptFiles(StackSource source, MemoryFiles files) : IComposeFiles
     {
         private readonly HashSet<string> _volumes = [.. source.VolumePaths.Select(PathOf)];
 

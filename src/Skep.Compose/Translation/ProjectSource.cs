@@ -52,7 +52,7 @@ public static class ProjectSource
     }
 
     // The reader sets the project's name itself.
-    private static string VariablesOf(ComposeProject project) => string.Concat(project.Used.VariableNames
+    private static string VariablesOf(ComposeProject project) => string.Concat(project.Used.VariableNames.Except(project.Used.SuppliedNames)
         .Where(name => name != Discovery.NameVariable && project.Variables.ContainsKey(name) && name.All(IsInNames))
         .Order(StringComparer.Ordinal)
         .Select(name => $"{name}={Quote(project.Variables[name])}\n"));

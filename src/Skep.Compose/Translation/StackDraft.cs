@@ -56,6 +56,9 @@ internal sealed class StackDraft(ComposeProject project, IComposeFiles files, Pr
         return true;
     }
 
+    /// <summary>Whether the leader generates the value of a variable.</summary>
+    public bool IsGenerated(string variable) => project.Used.GeneratedValues.Exists(value => value.Name == variable);
+
     /// <summary>The cluster's name of a service.</summary>
     public string ServiceNameOf(string key) => StackServiceNames.Of(project.Name, key);
 

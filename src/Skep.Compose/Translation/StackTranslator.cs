@@ -82,6 +82,8 @@ public static class StackTranslator
         builds?.AddRange(BuildKeys.Of(stack));
         AliasKeys.Apply(stack);
         BackupKeys.Apply(stack);
+        PackageKeys.Apply(stack);
+        ValueReferences.Apply(stack, data);
         binds.ConstrainSharers();
         binds.ReportNestedVolumes();
         UnsupportedKeys.Report(stack.Root);

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Skep.Identity;
 using Skep.Manager.Loops;
@@ -12,7 +11,7 @@ namespace Skep.Manager;
 internal sealed class ManagerContext(
     ClusterStore store, GroupMembers members, NodeIdentitySource identity, TimeProvider time, ILoggerFactory logs)
 {
-    private readonly List<Action<IServiceVisitor>> _services = [];
+    private readonly List<object> _services = [];
     private readonly List<ManagerLoop> _loops = [];
     private readonly List<ManagerLoop> _leaderLoops = [];
     private readonly List<Action> _electionHandlers = [];
@@ -33,15 +32,17 @@ internal sealed class ManagerContext(
 
     public IReadOnlyList<ManagerLoop> LeaderLoops => _leaderLoops;
 
+    public IReadOnlyList<object> Services => _services;
+
     public IReadOnlyList<Action> ElectionHandlers => _electionHandlers;
 
     public ILogger<T> Logger<T>() => logs.CreateLogger<T>();
 
     /// <summary>Registers a gRPC service, and returns it.</summary>
-    public T AddService<[DynamicallyAccessedMembers(IServiceVisitor.BoundMembers)] T>(T service)
+    public T AddService<T>(T service)
         where T : class
     {
-        _services.Add(visitor => visitor.Visit(service));
+        _services.Add(service);
         return service;
     }
 
@@ -59,6 +60,4 @@ internal sealed class ManagerContext(
 
     /// <summary>Registers what to do when this manager becomes the leader, before its loops start.</summary>
     public void OnElected(Action handler) => _electionHandlers.Add(handler);
-
-    public void VisitServices(IServiceVisitor visitor) => _services.ForEach(visit => visit(visitor));
 }

@@ -1,4 +1,5 @@
 using Skep.Manager.Autoscaling;
+using Skep.Manager.Catalog;
 using Skep.Manager.Rollouts;
 using Skep.Manager.Routing.Routers;
 using Skep.Manager.StackBackups;
@@ -39,6 +40,8 @@ public sealed class DeploymentsArea
         var backups = new BackupParts(store, Stacks, why.Digest, storage.Operator, storage.OpenSession, new(storage.Images), time);
         storage.Operator.RunForStack = manager.AddService(new StackBackupsService(backups)).RunAsync;
         manager.AddService(new RepositoriesService(store, storage.OpenSession));
+
+        manager.AddService(new CatalogService(store, time));
 
         var canaries = new CanarySupervisor(store, routers.TrafficOfService, time, manager.Logger<CanarySupervisor>());
         manager.AddService(new RolloutsService(store, why, time));

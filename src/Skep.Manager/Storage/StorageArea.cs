@@ -31,6 +31,9 @@ public sealed class StorageArea
             FindDirectories = NodeVolumes.FindDirectoriesAsync,
         });
 
+        var replicated = new ReplicatedVolumes(store, time, manager.Logger<ReplicatedVolumes>());
+        manager.AddLeaderStep<ReplicatedVolumes>(ReplicatedVolumes.Interval, () => replicated.StepAsync);
+
         IVolumeSession OpenHere(VolumeSessionRequest request) => request.Volume switch
         {
             VolumeBackups.Streams => new StreamsSession(records, request.Streams ?? new(), time),

@@ -2,8 +2,6 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.Identity;
 using Skep.Identity.Authorization;
@@ -186,24 +184,17 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             {
                 Proxy = new(_proxy, _closing.Token),
             },
-            added =>
+            grpc =>
             {
-                added.AddServicesOf(_parts);
-                added.AddSingleton(new PackagesService(packages));
-                added.AddSingleton(new AgentProxyService(
+                grpc.Add(_parts.GrpcServices);
+                grpc.Add(new PackagesService(packages));
+                grpc.Add(new AgentProxyService(
                     _leaderMethods.InvokeAsync,
                     _parts.Nodes.Dispatcher.UntilRunningAsync,
                     Membership,
                     () => Store.Members.View.AppliedIndex,
                     _node.Time));
-                _services.AddRouteServices(added);
-            },
-            routes =>
-            {
-                routes.MapServicesOf(_parts);
-                routes.MapGrpcService<PackagesService>();
-                routes.MapGrpcService<AgentProxyService>();
-                _services.MapRoutes(routes);
+                _services.AddGrpcServices(grpc);
             },
             _node.Logs,
             _node.Time);

@@ -1,9 +1,9 @@
 using System.Net;
+using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,6 +12,7 @@ using Skep.Identity.Tls;
 using Skep.Node.Forwarding;
 using Skep.Node.Listeners;
 using Skep.Node.Packages;
+using Skep.Node.Services;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Skep.Node.Managers;
@@ -36,8 +37,7 @@ internal sealed class ManagerServer : IAsyncDisposable
         NodeOptions options, IPEndPoint remote, ServerTls tls, ConsensusConnection consensus, RelayConnection relays,
         PackageDownloads downloads,
         Func<IHttpForwarder, LeaderForwarder> forwarding,
-        Action<IServiceCollection> addServices,
-        Action<IEndpointRouteBuilder> mapServices,
+        Action<GrpcServices> addServices,
         ILoggerFactory logs,
         TimeProvider time)
     {
@@ -53,7 +53,9 @@ internal sealed class ManagerServer : IAsyncDisposable
             grpc.EnableDetailedErrors = false;
         });
         builder.Services.AddHttpForwarder();
-        addServices(builder.Services);
+        var services = new GrpcServices(builder.Services);
+        addServices(services);
+        builder.Services.AddSingleton(services).AddSingleton<IServiceMethodProvider<GrpcServices>>(services);
 
         // Inline scheduling saves thread wake-ups, which dominate an idle manager's CPU use. It is safe because our handlers never block.
         builder.WebHost.UseSockets(static sockets =>
@@ -83,7 +85,7 @@ internal sealed class ManagerServer : IAsyncDisposable
         LeaderForwarder forwarder = forwarding(app.Services.GetRequiredService<IHttpForwarder>());
         app.Use(next => http => downloads.InvokeAsync(http, next));
         app.Use(next => http => forwarder.InvokeAsync(http, next));
-        mapServices(app);
+        app.MapGrpcService<GrpcServices>();
         try
         {
             await app.StartAsync();

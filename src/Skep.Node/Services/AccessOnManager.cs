@@ -1,6 +1,3 @@
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.Access.Accounts;
 using Skep.Access.Admission;
@@ -43,26 +40,15 @@ internal sealed class AccessOnManager : IManagerService
 
     public Task Failure => Task.CompletedTask;
 
-    public void AddRouteServices(IServiceCollection services)
+    public void AddGrpcServices(GrpcServices services)
     {
         ClusterStore store = _node.Store.Store;
         var audit = new AuditService(store, _node.Time, _node.Logs.CreateLogger<AuditService>());
         var users = new ClusterUsers(_passwords, _sync);
-        services.AddSingleton(audit).AddSingleton(users)
-            .AddSingleton(new PeopleService(store, _sync))
-            .AddSingleton(new TokensService(store, _node.Time))
-            .AddSingleton(new LoginsService(users, store, _passwords, audit, _node.Time))
-            .AddSingleton(new CallInterceptor(store, audit, _node.Time))
-            .AddGrpc(static grpc => grpc.Interceptors.Add<CallInterceptor>());
-    }
-
-    public void MapRoutes(IEndpointRouteBuilder routes)
-    {
-        routes.MapGrpcService<ClusterUsers>();
-        routes.MapGrpcService<PeopleService>();
-        routes.MapGrpcService<TokensService>();
-        routes.MapGrpcService<LoginsService>();
-        routes.MapGrpcService<AuditService>();
+        services.Add(
+            audit, users, new PeopleService(store, _sync), new TokensService(store, _node.Time),
+            new LoginsService(users, store, _passwords, audit, _node.Time));
+        services.Intercept(new CallInterceptor(store, audit, _node.Time));
     }
 
     public Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct) => Task.CompletedTask;

@@ -1,7 +1,4 @@
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.Access.Admission;
 using Skep.Node.Services.WebConsole;
@@ -44,9 +41,7 @@ internal sealed class ConsoleOnManager : IManagerService
 
     public Task Failure => Task.CompletedTask;
 
-    public void AddRouteServices(IServiceCollection services) => services.AddSingleton(_console);
-
-    public void MapRoutes(IEndpointRouteBuilder routes) => routes.MapGrpcService<ConsoleService>();
+    public void AddGrpcServices(GrpcServices services) => services.Add(_console);
 
     public async Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
     {

@@ -2,16 +2,12 @@ using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
 using Docker.Swarmkit.V1;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.Coordination;
 using Skep.Identity.Certificates;
 using Skep.Linux;
 using Skep.Manager.Backups;
 using Skep.Node.Addresses;
-using Skep.Node.Managers;
 using Skep.Node.Relay;
 using Skep.Node.Services.Coordination;
 using Skep.Specs.Labels;
@@ -60,9 +56,7 @@ internal sealed partial class CoordinationOnManager : IManagerService
 
     public Task Failure { get; private set; } = Task.CompletedTask;
 
-    public void AddRouteServices(IServiceCollection services) => services.AddSingleton(new CoordinationOverviewService(_service.Inspector));
-
-    public void MapRoutes(IEndpointRouteBuilder routes) => routes.MapGrpcService<CoordinationOverviewService>();
+    public void AddGrpcServices(GrpcServices services) => services.Add(new CoordinationOverviewService(_service.Inspector));
 
     public async Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
     {

@@ -1,6 +1,4 @@
 using System.Net;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.Identity;
 using Skep.Manager.Backups;
@@ -24,13 +22,8 @@ internal interface IManagerService : IAsyncDisposable
     /// <summary>The loops that the manager runs while it leads.</summary>
     IReadOnlyList<ManagerLoop> LeaderLoops => [];
 
-    /// <summary>Adds what <see cref="MapRoutes"/> needs: a gRPC service is a singleton here.</summary>
-    void AddRouteServices(IServiceCollection services)
-    {
-    }
-
-    /// <summary>Maps the service's calls on the manager's own listeners, if there are any.</summary>
-    void MapRoutes(IEndpointRouteBuilder routes)
+    /// <summary>Adds the calls that it serves on the manager's own listeners, if there are any.</summary>
+    void AddGrpcServices(GrpcServices services)
     {
     }
 

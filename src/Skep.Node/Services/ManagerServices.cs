@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Net;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager;
@@ -85,20 +83,11 @@ internal sealed partial class ManagerServices : IAsyncDisposable
         }
     }
 
-    /// <summary>Adds what the services' routes need.</summary>
-    public void AddRouteServices(IServiceCollection services)
+    public void AddGrpcServices(GrpcServices services)
     {
         foreach (IManagerService service in _services)
         {
-            service.AddRouteServices(services);
-        }
-    }
-
-    public void MapRoutes(IEndpointRouteBuilder routes)
-    {
-        foreach (IManagerService service in _services)
-        {
-            service.MapRoutes(routes);
+            service.AddGrpcServices(services);
         }
     }
 

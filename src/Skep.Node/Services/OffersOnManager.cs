@@ -2,9 +2,6 @@ using System.CommandLine;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Skep.Access.Accounts;
 using Skep.Api;
@@ -64,9 +61,7 @@ internal sealed class OffersOnManager : IManagerService
 
     public Task Failure => Task.CompletedTask;
 
-    public void AddRouteServices(IServiceCollection services) => services.AddSingleton(_offers.Frameworks);
-
-    public void MapRoutes(IEndpointRouteBuilder routes) => routes.MapGrpcService<FrameworksService>();
+    public void AddGrpcServices(GrpcServices services) => services.Add(_offers.Frameworks);
 
     public async Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
     {

@@ -1,9 +1,6 @@
 using System.Net;
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Skep.Api;
 using Skep.Identity.Authorization;
 using Skep.Manager;
@@ -74,16 +71,7 @@ internal sealed class StreamsOnManager : IManagerService
 
     public Task Failure { get; private set; } = Task.CompletedTask;
 
-    public void AddRouteServices(IServiceCollection services) =>
-        services.AddSingleton(_service).AddSingleton(_overview).AddSingleton(_mirrors).AddSingleton(new StreamsAclService(_service));
-
-    public void MapRoutes(IEndpointRouteBuilder routes)
-    {
-        routes.MapGrpcService<StreamsService>();
-        routes.MapGrpcService<StreamsAclService>();
-        routes.MapGrpcService<StreamsOverviewService>();
-        routes.MapGrpcService<MirrorService>();
-    }
+    public void AddGrpcServices(GrpcServices services) => services.Add(_service, _overview, _mirrors, new StreamsAclService(_service));
 
     public Task StartAsync(IReadOnlyList<ServiceGroup> groups, CancellationToken ct)
     {

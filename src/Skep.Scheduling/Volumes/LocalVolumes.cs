@@ -26,6 +26,10 @@ public static class LocalVolumes
     public static IReadOnlyList<string> SharedByReplicas(Service service, SwarmTask task) =>
         CanTie(service) && MountsAny(task.Spec) ? Names(task, mount => !Ties(service, task, mount)) : [];
 
+    /// <summary>The volumes of a task that the other slots do not have, in the order of its mounts.</summary>
+    public static IReadOnlyList<string> OfSlot(SwarmTask task) =>
+        MountsAny(task.Spec) ? Names(task, mount => NamedVolumes.IsPerSlot(mount, task)) : [];
+
     /// <summary>The named local volumes that a task mounts, whether they tie it or not.</summary>
     public static IReadOnlyList<string> MountedBy(SwarmTask task) => MountsAny(task.Spec) ? NamedVolumes.MountedBy(task) : [];
 

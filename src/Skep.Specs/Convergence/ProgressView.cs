@@ -79,7 +79,8 @@ public sealed class ProgressView
         get
         {
             int exited = Slots.Count(static slot => slot.IsDone || slot.State == SlotState.ExitedEarly) - DoneCount;
-            int impaired = Slots.Count(slot => slot.State is SlotState.Impaired or SlotState.Differs && IsServing(slot.Task));
+            int impaired = Slots.Count(
+                slot => slot.State is SlotState.Impaired or SlotState.Differs or SlotState.Unhealthy && IsServing(slot.Task));
             return (HasOlderServing ? $", {Serving} serving" : "") + (exited > 0 ? $", {exited} completed" : "")
                 + (impaired > 0 ? $", {impaired} running with a problem" : "");
         }
@@ -112,7 +113,7 @@ public sealed class ProgressView
     {
         get
         {
-            bool isStarting = Slots.Any(static slot => slot.State is SlotState.Starting or SlotState.Restarting);
+            bool isStarting = Slots.Any(static slot => slot.IsUnderWay);
             return !IsConverged && !isStarting && (Blocked is not null || (IsGlobal && Slots.Count == 0));
         }
     }
@@ -204,6 +205,7 @@ public sealed class ProgressView
             TaskState.Complete when IsJob => SlotState.Done,
             TaskState.Complete when HasFinished(task) => SlotState.Exited,
             > TaskState.Running => SlotState.Restarting,
+            TaskState.Running when TaskErrors.IsFailingItsCheck(task.Status) => SlotState.Unhealthy,
             TaskState.Running when !IsJob && TaskReplacement.IsAdvisedIn(error) => SlotState.Differs,
             TaskState.Starting when error == TaskErrors.NotHealthyYet => SlotState.Starting,
             TaskState.Starting or TaskState.Running when error.Length > 0 => SlotState.Impaired,

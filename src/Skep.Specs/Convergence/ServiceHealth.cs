@@ -99,7 +99,7 @@ public sealed class ServiceHealth
         {
             return (HealthState.Unstable, null);
         }
-        SlotProgress? failing = FindSlot(SlotState.Restarting, SlotState.Impaired, SlotState.Differs)
+        SlotProgress? failing = FindSlot(SlotState.Restarting, SlotState.Impaired, SlotState.Differs, SlotState.Unhealthy)
             ?? FindSlot(SlotState.GivenUp, SlotState.ExitedEarly);
         if (failing is not null)
         {

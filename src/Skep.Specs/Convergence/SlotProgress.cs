@@ -38,6 +38,9 @@ public enum SlotState
 
     /// <summary>As <see cref="Exited"/>, but other replicas still run. They may be about to finish, or be servers.</summary>
     ExitedEarly,
+
+    /// <summary>Its task runs, and its health check is failing. It recovers, or is replaced.</summary>
+    Unhealthy,
 }
 
 /// <summary>A slot of a service.</summary>
@@ -53,6 +56,9 @@ public sealed record SlotProgress(string Name, SwarmTask Task, SlotState Conditi
 
     /// <summary>Whether it should have a running task, and will not get one.</summary>
     public bool IsAbandoned => State is SlotState.GivenUp or SlotState.ExitedEarly;
+
+    /// <summary>Whether its task may still become healthy, or be replaced, without help.</summary>
+    public bool IsUnderWay => State is SlotState.Starting or SlotState.Restarting or SlotState.Unhealthy;
 
     /// <summary>Whether only a person, or a change in the cluster, can help.</summary>
     public bool IsBlocked =>

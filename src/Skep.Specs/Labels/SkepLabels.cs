@@ -225,6 +225,15 @@ public readonly struct SkepLabels
     /// <summary>Lets tasks start only with volumes that were created for their stack: see <see cref="Stacks.OwnedVolumes"/>.</summary>
     public static readonly ServiceLabel OwnVolumes = Row(new("skep.own-volumes", Level: 3, ReplacesTasks: true, NeedsNode: true));
 
+    /// <summary>Has nodes replace references to generated values: see <see cref="Stacks.SecretValues"/>.</summary>
+    public static readonly ServiceLabel SecretValues = Row(new("skep.secret-values", Level: 3, ReplacesTasks: true, NeedsNode: true));
+
+    /// <summary>Declares that each slot's volumes are a copy of the others', which the application keeps up to date.</summary>
+    public static readonly ServiceLabel Replicated = Row(new(
+        "skep.replicated", Level: 3, ReplacesTasks: true, NeedsNode: true,
+        Validate: static value => value == "true" ? null
+            : $"label skep.replicated is {UserText.Quote(UserText.Short(value))}: expected true; remove the label to turn it off"));
+
     /// <summary>Keeps a service without tasks: see <see cref="StoppedServices"/>.</summary>
     public static readonly ServiceLabel Stopped = Row(new(
         "skep.stopped", Level: 0,
@@ -255,6 +264,9 @@ public readonly struct SkepLabels
 
     /// <summary>Whether named volumes may start empty on any node.</summary>
     public bool HasPerNodeVolumes => this[Volumes] is not null;
+
+    /// <summary>Whether the application replicates the volumes of the slots.</summary>
+    public bool HasReplicatedVolumes => this[Replicated] is not null;
 
     /// <summary>The entries of <see cref="ImageVolumes"/>.</summary>
     public IReadOnlyList<KeptVolume> KeptVolumes =>

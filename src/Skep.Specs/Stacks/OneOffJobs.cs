@@ -17,7 +17,7 @@ public static partial class OneOffJobs
     [
         SkepLabels.Route, SkepLabels.RouteCertificate, SkepLabels.Ports, SkepLabels.Ingress, SkepLabels.Schedule, SkepLabels.TimeZone,
         SkepLabels.Canary, SkepLabels.Autoscale, SkepLabels.Defaults, SkepLabels.BindCreate, SkepLabels.ImageVolumes,
-        SkepLabels.RouteMiddlewares, SkepLabels.RouteTimeout, SkepLabels.Stopped,
+        SkepLabels.RouteMiddlewares, SkepLabels.RouteTimeout, SkepLabels.Stopped, SkepLabels.Replicated,
     ];
 
     /// <param name="number">From 1 to <see cref="MaxPerService"/>.</param>

@@ -33,6 +33,19 @@ public static class OwnedVolumes
     public static bool Owns(this StackAccess stack, string volume) =>
         stack.CheckedVolumes.Contains(volume) || stack.TrustedVolumes.Contains(volume);
 
+    /// <summary>Whether a stack owns a volume, or was granted it: by its name, or as the volume of a slot.</summary>
+    public static bool Entrusts(this StackAccess stack, string volume)
+    {
+        string prefix = StackGrants.OfVolume("");
+        return stack.Owns(volume) || stack.Grants.Where(grant => grant.StartsWith(prefix, StringComparison.Ordinal))
+            .Any(grant => grant[prefix.Length..] == volume || IsOfSlot(grant[prefix.Length..]));
+
+        bool IsOfSlot(string granted) => granted.Split("{{.Task.Slot}}") is [var before, var after]
+            && volume.Length > before.Length + after.Length
+            && volume.StartsWith(before, StringComparison.Ordinal) && volume.EndsWith(after, StringComparison.Ordinal)
+            && volume[before.Length..^after.Length] is [not '0', ..] slot && slot.All(char.IsAsciiDigit);
+    }
+
     /// <summary>Whether the stack's operators may give a service a mount without a grant.</summary>
     public static bool Allows(this StackAccess stack, ServiceSpec spec, Mount mount)
     {

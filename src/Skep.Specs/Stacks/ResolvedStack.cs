@@ -55,11 +55,12 @@ public sealed class ResolvedStack
     /// Pins a spec to one of the cluster's images, given the stored spec. Without it, a reference that is not pinned counts as a change.
     /// </param>
     /// <param name="chooseNode">Chooses the node for services that begin to share a network namespace. Without it, they get none.</param>
+    /// <param name="values">The stack's generated values, by name. A secret that refers to another one counts as new.</param>
     public ResolvedStack(
         DeployStackRequest request,
         StackObjects cluster,
         Action<ServiceSpec, ServiceSpec?>? pinImage = null,
-        Func<List<ServiceSpec>, string?>? chooseNode = null)
+        Func<List<ServiceSpec>, string?>? chooseNode = null, Dictionary<string, string>? values = null)
     {
         StackSpec stack = request.Stack;
         (_cluster, _pinImage, _hasComposeDefaults) = (cluster, pinImage, stack.HasComposeDefaults);
@@ -67,7 +68,7 @@ public sealed class ResolvedStack
         IStoreObject[] declared =
         [
             .. stack.Networks.Select(static spec => new Network { Spec = spec }),
-            .. stack.Secrets.Select(static spec => new Secret { Spec = spec }),
+            .. stack.Secrets.Select(spec => new Secret { Spec = SecretValues.Expand(spec, values ?? []) }),
             .. stack.Configs.Select(static spec => new Config { Spec = spec }),
         ];
         _takenNames = [.. declared.Select(KeyOf)];

@@ -23,25 +23,34 @@ public static class SourceRules
             return $"it has more than {MaxFiles} files or profiles";
         }
         HashSet<string> paths = [.. source.Files.Select(static file => file.Path)];
-        if (paths.Concat(source.VolumePaths).FirstOrDefault(static path => !IsPlain(path)) is { } invalid)
+        bool hasComposeFiles = source.ComposeFiles.Count > 0 && source.ComposeFiles.All(paths.Contains);
+        return WhyInvalid(source.Files) ?? WhyNotPlain(source.VolumePaths)
+            ?? (hasComposeFiles ? null : "a compose file is not among its files");
+    }
+
+    /// <summary>Why files cannot be written to a directory; null if they can.</summary>
+    public static string? WhyInvalid(IReadOnlyCollection<StackSource.Types.File> files)
+    {
+        HashSet<string> paths = [.. files.Select(static file => file.Path)];
+        if (WhyNotPlain(paths) is { } invalid)
         {
-            return $"the path {UserText.Quote(UserText.Short(invalid))} is too long, is not relative, or has . or .. or a "
-                + "backslash or control character";
+            return invalid;
         }
         if (paths.FirstOrDefault(IsOfGit) is { } ofGit)
         {
             return $"{UserText.Short(ofGit)} could be part of a Git repository, whose settings run commands";
         }
-        if (paths.Count < source.Files.Count)
+        if (paths.Count < files.Count)
         {
             return "two files have the same path";
         }
-        if (source.Files.Any(static file => file.Mode > PermissionBits))
-        {
-            return "a file's mode has more than the permission bits";
-        }
-        return source.ComposeFiles.Count > 0 && source.ComposeFiles.All(paths.Contains) ? null : "a compose file is not among its files";
+        return files.Any(static file => file.Mode > PermissionBits) ? "a file's mode has more than the permission bits" : null;
     }
+
+    private static string? WhyNotPlain(IEnumerable<string> paths) => paths.FirstOrDefault(static path => !IsPlain(path)) is { } invalid
+        ? $"the path {UserText.Quote(UserText.Short(invalid))} is too long, is not relative, or has . or .. or a "
+            + "backslash or control character"
+        : null;
 
     // Git also takes any directory with a file HEAD for a repository. Some file systems ignore letter case.
     private static bool IsOfGit(string path) => path.ToUpperInvariant().Split('/') is var parts

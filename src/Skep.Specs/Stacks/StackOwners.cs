@@ -71,6 +71,7 @@ public static class StackOwners
             stack.Owner = label;
             stack.CheckedVolumes.Clear();
             stack.TrustedVolumes.Clear();
+            stack.SharedWith.Clear();
         }
     }
 

@@ -6,7 +6,7 @@ using Skep.Specs.Routes;
 
 namespace Skep.Specs.Validation;
 
-/// <summary>The rules for canaries and autoscaling, which both add tasks to a service.</summary>
+/// <summary>The rules for canaries and autoscaling, which both add tasks to a service, and for replicated volumes.</summary>
 public static class ReplicaRules
 {
     /// <summary>Rejects the labels if a manager would ignore them.</summary>
@@ -40,6 +40,12 @@ public static class ReplicaRules
                     + $"its data or start without it; if it is a cache, add the label {SkepLabels.Volumes.Name}={SkepLabels.PerNode}");
             }
         }
+        errors.AddIf(
+            labels.HasReplicatedVolumes
+                && (spec.Replicated is null || labels.HasPerNodeVolumes || !NamedVolumes.PerSlotMountsOf(spec).Any()),
+            FieldOf(SkepLabels.Replicated),
+            $"the label {SkepLabels.Replicated.Name} needs a replicated service with a pinned volume for each slot, such as "
+                + "data-{{.Task.Slot}}");
         errors.AddIf(
             labels.Autoscaling?.Requests is not null && !ServiceRoutes.MayHave(spec),
             FieldOf(SkepLabels.Autoscale),

@@ -25,7 +25,6 @@ internal static class NodeCommands
     private static readonly Option<bool> AllTasks = CommonFlags.AllTasks();
     private static readonly FilterFlag Filter = new("id", "label", "membership", "name", "node.label", "role");
     private static readonly FilterFlag TaskFilter = new("desired-state", "id", "label", "name", "service");
-    private static readonly Option<bool> Force = new("--force", "-f") { Description = "Force the removal of a node" };
     private static readonly ListFlags Label = new(Flag.List("--label", "node label (key=value)"), "--label", "a node label", "key");
     private static readonly Option<bool> AllowRouter = new("--allow-router")
     {
@@ -51,7 +50,7 @@ internal static class NodeCommands
             "promote", "Promote a node to a manager", (s, ct) => ChangeAsync(s, n => n.DesiredRole = NodeRole.Manager, ct), Words),
         CommandFactory.Make(
             "ps", "List the tasks of nodes (without arguments: of this node)", ListTasksAsync, Words, TaskFilter, TaskHistory.Quiet),
-        RemoveCommand.Make("Remove a node", Words, "node ID missing", RemoveAsync, Force),
+        RemoveNodeCommand.Make(),
         CommandFactory.Make(
             "update", "Update a node", UpdateAsync, [Words, AllowRouter, .. SpecOptions.Of([Label.All, .. Label.PerEntry])]),
         CommandFactory.Make("why", "Show a node's data path and problems, and how to fix them", WhyAsync, Words));
@@ -243,24 +242,5 @@ internal static class NodeCommands
     {
         spec.Annotations ??= new();
         Label.Merge(s.ReadFlags(), spec.Annotations.Labels);
-    }
-
-    private static async Task<string> RemoveAsync(Session s, string name, CancellationToken ct)
-    {
-        Node node = await s.NodeAsync(name, ct);
-        await s.Control.RemoveNodeAsync(new() { NodeId = node.Id, Force = s.Flags.GetValue(Force) }, cancellationToken: ct);
-        List<string> volumes =
-        [
-            .. from volume in await Volumes.VolumeCommands.TryReadAllAsync(s, ct)
-               where volume.Copies.Any(copy => copy.NodeId == node.Id && !copy.Released)
-               select volume.Name,
-        ];
-        if (volumes.Count > 0)
-        {
-            s.Around.Warn(
-                $"the node had the volumes {UserText.List(volumes)}, and their tasks wait. If the machine joins again: swarmctl volume "
-                + "release VOLUME --to NODE. Otherwise restore a backup: swarmctl volume restore VOLUME --replace --node NODE");
-        }
-        return node.Id;
     }
 }

@@ -57,7 +57,7 @@ internal static class BackupStackCommands
         }
     }
 
-    private static Task<StackBackupStatus> StatusAsync(Session s, string stack, CancellationToken ct) =>
+    public static Task<StackBackupStatus> StatusAsync(Session s, string stack, CancellationToken ct) =>
         CallAsync(s, (c, options) => c.StatusAsync(new() { Name = stack }, options), ct);
 
     private static async Task BackUpAsync(Session s, CancellationToken ct)

@@ -28,19 +28,19 @@ internal static class DeployCommand
     };
     private static readonly Option<string> Node = CommonFlags.Text(
         "--node", "Keep all services on this node, also in later deployments; \"any\" ends that", "node");
-    private static readonly Option<string> Owner = CommonFlags.Text(
+    public static readonly Option<string> Owner = CommonFlags.Text(
         "--owner", "The label of the team that owns a new stack (default: that of your role, if you have only one)", "key=value");
-    private static readonly Option<bool> Detach = new("--detach", "-d")
+    public static readonly Option<bool> Detach = new("--detach", "-d")
     {
         Description = "Return once the deployment has started, instead of following it",
     };
-    private static readonly Option<bool> Quiet = CommonFlags.Quiet("Print only warnings and errors");
-    private static readonly Option<string> Timeout = CommonFlags.Text(
+    public static readonly Option<bool> Quiet = CommonFlags.Quiet("Print only warnings and errors");
+    public static readonly Option<string> Timeout = CommonFlags.Text(
         "--timeout", "How long each service may take to become ready before the deployment fails (default 15m)", "duration");
     private static readonly Option<ulong> To = CommonFlags.Count(
         "--to", "The deployment to return to, as in stack history (default: the last that succeeded before the latest change)");
     private static readonly Option<bool> PruneLater = new("--prune") { Description = "Remove the services that were added since" };
-    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Show the plan, and change nothing" };
+    public static readonly Option<bool> DryRun = new("--dry-run") { Description = "Show the plan, and change nothing" };
 
     public static Command Plan() => CommandFactory.Make(
         "plan", "Show what a deployment would do, and change nothing; images are neither built nor pushed", ShowPlanAsync,
@@ -75,7 +75,7 @@ internal static class DeployCommand
         Show(s, request.Stack.Name, plan);
     }
 
-    private static void Show(Session s, string name, StackPlan plan)
+    public static void Show(Session s, string name, StackPlan plan)
     {
         if (s.Json)
         {
@@ -111,7 +111,7 @@ internal static class DeployCommand
         await CarryOutAsync(s, request, plan, ct);
     }
 
-    private static bool IsSilent(Session s) => s.Json || s.Flags.GetValue(Quiet);
+    public static bool IsSilent(Session s) => s.Json || s.Flags.GetValue(Quiet);
 
     private static async Task DeployAsync(Session s, CancellationToken ct)
     {
@@ -129,7 +129,7 @@ internal static class DeployCommand
         await CarryOutAsync(s, request, plan, ct);
     }
 
-    private static async Task CarryOutAsync(Session s, DeployStackRequest request, StackPlan plan, CancellationToken ct)
+    public static async Task CarryOutAsync(Session s, DeployStackRequest request, StackPlan plan, CancellationToken ct)
     {
         string name = request.Stack.Name;
         bool isSilent = IsSilent(s);
@@ -196,7 +196,8 @@ internal static class DeployCommand
             .Select(static granted => granted.Label).FirstOrDefault(static label => label.Level > LevelWithFirstStacks);
         bool hasNode = request.NodeId is not ("" or SkepLabels.AnyNode);
         bool hasAddress = request.Stack.Services.Any(static service => FixedAddresses.Of(service.Spec).Any());
-        if (newest is null && !hasNode && !hasAddress && request.Stack.Backup is null)
+        bool hasValues = request.Stack.Values.Count > 0;
+        if (newest is null && !hasNode && !hasAddress && !hasValues && request.Stack.Backup is null)
         {
             return;
         }
@@ -213,13 +214,17 @@ internal static class DeployCommand
         {
             throw new UserException($"x-skep.backup needs Skep 0.4 or later on all managers: upgrade {ObjectNames.Of(earlier)}");
         }
+        if (hasValues && nodes.FindManagerWithout(Feature.Catalog) is { } without)
+        {
+            throw new UserException($"a generated input needs Skep 0.4 or later on all managers: upgrade {ObjectNames.Of(without)}");
+        }
         if (hasAddress && FixedAddresses.WhyUnsupported(nodes) is { } unsupported)
         {
             throw new UserException(unsupported);
         }
     }
 
-    private static async Task<StackPlan> RequestPlanAsync(Session s, DeployStackRequest request, CancellationToken ct)
+    public static async Task<StackPlan> RequestPlanAsync(Session s, DeployStackRequest request, CancellationToken ct)
     {
         StackPlan plan = await StackCalls.CallAsync(s, c => c.PlanAsync(request, cancellationToken: ct));
         PlanText.WriteProblems(s, request.Stack, plan);
@@ -291,6 +296,10 @@ internal static class DeployCommand
                 output.WriteLine($"Stack {name} is deployed.");
                 PortText.Write(output, stack.Services);
                 await StackRoutes.WriteAsync(s, output, stack.Services, ct);
+                foreach (string line in stack.Package?.Notes.Split('\n', StringSplitOptions.RemoveEmptyEntries) ?? [])
+                {
+                    output.WriteLine(OneLine.Of(line));
+                }
                 break;
         }
     }

@@ -1,11 +1,12 @@
 using System.CommandLine;
-using System.Text;
+using Google.Protobuf;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Specs.Notations;
 using Skep.Specs.Stacks;
 using Skep.V1;
 using Swarmctl.Connection;
+using Swarmctl.Files;
 using Swarmctl.Flags;
 using Swarmctl.Output;
 
@@ -15,7 +16,6 @@ namespace Swarmctl.Stacks;
 internal static class ExportStackCommand
 {
     private const UnixFileMode OwnerFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode OwnerDirectory = OwnerFile | UnixFileMode.UserExecute;
 
     private static readonly Option<string> Output = CommonFlags.Text(
         "--output", "The directory to create (default: the stack's name)", "directory").Alias("-o");
@@ -37,7 +37,9 @@ internal static class ExportStackCommand
         string given = s.Flags.GetValue(Output) is { Length: > 0 } chosen ? chosen : name;
         string directory = Path.GetFullPath(given, s.Around.WorkingDirectory());
         string variables = VariablesPathOf(source);
-        Write(directory, source, variables);
+        NewDirectory.Write(
+            directory,
+            [.. source.Files, new() { Path = variables, Data = ByteString.CopyFromUtf8(source.Variables), Mode = (uint)OwnerFile }]);
         WarnAboutDifferences(s, source);
         if (response.ChangedJobs.Count > 0)
         {
@@ -117,34 +119,4 @@ internal static class ExportStackCommand
         .. source.HasBuilds ? ["--no-build"] : (string[])[],
         name,
     ]);
-
-    // Files keep their modes, which become those of configs, so it is the directory that keeps others out.
-    private static void Write(string directory, StackSource source, string variables)
-    {
-        if (Path.Exists(directory))
-        {
-            throw new UserException($"{directory} exists; choose a new directory with {Output.Name}");
-        }
-        try
-        {
-            Directory.CreateDirectory(directory, OwnerDirectory);
-            foreach (StackSource.Types.File file in source.Files)
-            {
-                WriteFile(Path.Join(directory, file.Path), file.Data.Span, (UnixFileMode)file.Mode | UnixFileMode.UserRead);
-            }
-            WriteFile(Path.Join(directory, variables), Encoding.UTF8.GetBytes(source.Variables), OwnerFile);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new UserException($"cannot write to {directory}, so the export there is incomplete: {OneLine.Of(e.Message)}");
-        }
-    }
-
-    private static void WriteFile(string path, ReadOnlySpan<byte> content, UnixFileMode mode)
-    {
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        using var file = new FileStream(path, FileMode.CreateNew, FileAccess.Write);
-        file.Write(content);
-        File.SetUnixFileMode(file.SafeFileHandle, mode);
-    }
 }

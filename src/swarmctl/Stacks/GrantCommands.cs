@@ -6,10 +6,11 @@ using Swarmctl.Output;
 
 namespace Swarmctl.Stacks;
 
-/// <summary><c>stack grant</c>, <c>stack revoke</c> and <c>stack grants</c>.</summary>
+/// <summary><c>stack grant</c>, <c>revoke</c>, <c>grants</c>, <c>share</c> and <c>unshare</c>.</summary>
 internal static class GrantCommands
 {
     private static readonly Argument<string[]> Words = CommandFactory.Words("STACK GRANT...");
+    private static readonly Argument<string[]> Teams = CommandFactory.Words("STACK KEY=VALUE...");
     private static readonly Option<string> Owner = CommonFlags.Text(
         "--owner", "The label of the team that is to own the stack, if it has no owner yet", "key=value");
     private static readonly Option<bool> All = new("--all")
@@ -25,6 +26,21 @@ internal static class GrantCommands
 
     public static Command List() => CommandFactory.Make(
         "grants", "Show the owner, the volumes and the grants of a stack", ListAsync, [ComposeFlags.Name, .. ComposeFlags.ForName]);
+
+    public static Command Share() => CommandFactory.Make(
+        "share", "Allow teams to use the networks and secrets that a stack exports", (s, ct) => ShareAsync(s, adds: true, ct), Teams);
+
+    public static Command Unshare() => CommandFactory.Make(
+        "unshare", "Stop sharing a stack with teams. Their services keep running, and keep what they know",
+        (s, ct) => ShareAsync(s, adds: false, ct), Teams);
+
+    private static async Task ShareAsync(Session s, bool adds, CancellationToken ct)
+    {
+        string[] words = s.Words(Teams, 2, int.MaxValue, "STACK KEY=VALUE...");
+        var request = new ShareStackRequest { Name = words[0] };
+        (adds ? request.Add : request.Remove).Add(words[1..]);
+        Write(s, await StackCalls.CallNewAsync(s, client => client.ShareAsync(request, cancellationToken: ct)));
+    }
 
     private static Task GrantAsync(Session s, CancellationToken ct)
     {
@@ -58,6 +74,10 @@ internal static class GrantCommands
         s.Output.WriteLine($"Owner: {(stack.Owner.Length > 0 ? OneLine.Of(stack.Owner) : "none")}");
         WriteList("Volumes", [.. stack.CheckedVolumes.Concat(stack.TrustedVolumes).Order(StringComparer.Ordinal)]);
         WriteList("Grants", [.. stack.Grants]);
+        if (stack.SharedWith.Count > 0)
+        {
+            WriteList("Shared with", [.. stack.SharedWith]);
+        }
 
         void WriteList(string title, List<string> entries)
         {

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Text;
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
@@ -106,51 +104,11 @@ internal sealed class StackBuilds(Session s, StackSpec stack, IReadOnlyList<Imag
 
     private async Task BuildAsync(DockerCommand docker, ImageBuild build, bool isSilent, CancellationToken ct)
     {
-        string[] arguments = ["build", $"--tag={build.Image}", .. isSilent ? ["--quiet"] : (string[])[], .. build.Arguments];
-        using Process process = docker.Start(arguments, start =>
-        {
-            // BuildKit draws its progress on a terminal itself.
-            start.RedirectStandardError = !s.Around.ErrorIsTerminal();
-            start.RedirectStandardInput = true;
-            foreach ((string name, string value) in build.Variables)
-            {
-                start.Environment[name] = value;
-            }
-        });
-        using CancellationTokenRegistration cancellation = ct.Register(() => process.Kill(entireProcessTree: true));
-        var errors = TextWriter.Synchronized(s.Errors);
-        await Task.WhenAll(
-            WriteInputAsync(process, build.Dockerfile ?? ""),
-            CopyAsync(process.StandardOutput, isSilent ? TextWriter.Null : errors),
-            process.StartInfo.RedirectStandardError ? CopyAsync(process.StandardError, errors) : Task.CompletedTask);
-        await process.WaitForExitAsync(ct);
-        ct.ThrowIfCancellationRequested();
-        if (process.ExitCode != 0)
+        var run = new DockerBuild(s, docker, isSilent) { Dockerfile = build.Dockerfile, Variables = build.Variables };
+        if (await run.RunAsync(build.Image, build.Arguments, ct) is not 0 and var code)
         {
             throw new UserException(
-                $"{build.At}: docker build of {build.Image} exited with code {process.ExitCode}; stack {stack.Name} was not changed");
-        }
-    }
-
-    private static async Task WriteInputAsync(Process process, string text)
-    {
-        try
-        {
-            await using Stream input = process.StandardInput.BaseStream;
-            await input.WriteAsync(Encoding.UTF8.GetBytes(text));
-        }
-        catch (IOException)
-        {
-            // The command has ended without reading it, and its exit code says why.
-        }
-    }
-
-    private static async Task CopyAsync(StreamReader from, TextWriter to)
-    {
-        char[] buffer = new char[4096];
-        for (int count; (count = await from.ReadAsync(buffer)) > 0;)
-        {
-            to.Write(buffer, 0, count);
+                $"{build.At}: docker build of {build.Image} exited with code {code}; stack {stack.Name} was not changed");
         }
     }
 }

@@ -46,8 +46,11 @@ internal static class StackCommands
         CommandFactory.Make(
             "services", "List the services of a stack", ListServicesAsync,
             [ComposeFlags.Name, ServiceList.Filter, ServiceList.Quiet, .. ComposeFlags.ForName]),
+        GrantCommands.Share(),
         StopStackCommand.Start(),
         StopStackCommand.Stop(),
+        GrantCommands.Unshare(),
+        StackValuesCommand.Make(),
         WhyStackCommand.Make());
 
     private static Task ConfigAsync(Session s, CancellationToken ct) => ComposeFlags.ReadProject(s) is { } project

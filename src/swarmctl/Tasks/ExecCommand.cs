@@ -37,7 +37,7 @@ internal static class ExecCommand
         }
 
         bool isTerminal = s.Has(Terminal) ? s.Flags.GetValue(Terminal) : s.Around.InputIsTerminal() && s.Around.IsTerminal();
-        SwarmTask task = await RunningTask.FindAsync(s, words[0], ct);
+        SwarmTask task = await RunningTask.FindAsync(s, words[0], ct, orStarting: true);
         var exec = new ExecRequest
         {
             Command = { words[1..] },

@@ -2,6 +2,7 @@ using System.Globalization;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
 using Skep.Api;
+using Skep.Specs;
 using Swarmctl.Connection;
 
 namespace Swarmctl.Tasks;
@@ -11,7 +12,8 @@ internal static class RunningTask
 {
     private const int Listed = 5;
 
-    public static async Task<SwarmTask> FindAsync(Session s, string input, CancellationToken ct)
+    /// <param name="orStarting">Whether a container that is not healthy yet counts if no task runs.</param>
+    public static async Task<SwarmTask> FindAsync(Session s, string input, CancellationToken ct, bool orStarting = false)
     {
         if (input.Length == 0)
         {
@@ -27,7 +29,11 @@ internal static class RunningTask
             way.DesiredStates.Add(TaskState.Running);
             RepeatedField<SwarmTask> found = (await s.Control.ListTasksAsync(new() { Filters = way }, cancellationToken: ct)).Tasks;
             List<SwarmTask> running = [.. found.Where(static t => t.Status?.State == TaskState.Running)];
-            if (running.Count > 1)
+            if (running.Count == 0 && orStarting)
+            {
+                running.AddRange(found.Where(ConnectableTasks.AwaitsHealthCheck));
+            }
+            else if (running.Count > 1)
             {
                 // A lost task keeps its slot until its replacement has a node.
                 DownNodes down = await DownNodes.ReadAsync(s, ct);

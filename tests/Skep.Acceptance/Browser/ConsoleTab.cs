@@ -19,6 +19,9 @@ internal sealed class ConsoleTab(IPlaywright driver, IBrowser browser, IPage pag
 
     public ILocator Dialog => page.GetByRole(AriaRole.Dialog);
 
+    /// <summary>The program that starts the browser.</summary>
+    public static string Chromium => Path.Combine(Repository.Root, "tests/Skep.Acceptance/Browser/chromium.sh");
+
     public static void Need()
     {
         Assert.SkipWhen(OnPath("chromium") is null, "there is no chromium on the PATH (Debian: chromium)");
@@ -29,13 +32,13 @@ internal sealed class ConsoleTab(IPlaywright driver, IBrowser browser, IPage pag
         Environment.GetEnvironmentVariable("PATH")?.Split(':').Select(directory => Path.Combine(directory, program)).FirstOrDefault(
             File.Exists);
 
-    /// <param name="chromium">A program that starts Chromium, if not the one on the PATH.</param>
+    /// <param name="chromium">A wrapper of <see cref="Chromium"/>.</param>
     public static async Task<ConsoleTab> OpenAsync(string url, string? chromium = null)
     {
         Assertions.SetDefaultExpectTimeout(TimeoutMs);
         IPlaywright driver = await Playwright.CreateAsync();
         IBrowser browser = await driver.Chromium.LaunchAsync(
-            new() { ExecutablePath = chromium ?? OnPath("chromium"), Args = ["--disable-gpu"] });
+            new() { ExecutablePath = chromium ?? Chromium, Args = ["--disable-gpu"] });
         IBrowserContext context = await browser.NewContextAsync(
             new() { ViewportSize = new() { Width = WideScreen, Height = ScreenHeight } });
         context.SetDefaultTimeout(TimeoutMs);

@@ -273,7 +273,10 @@ public sealed class Pages_of_the_console(ConsoleCluster console) : IClassFixture
         await tab.LogInAsync("bob");
 
         await Expect(tab.Field("Pages").Locator("a")).ToHaveTextAsync(
-            ["Cluster", "Alerts", "Stacks", "Services", "Images", "Pipelines", "Secrets", "Configs", "Networks", "Routes", "Tokens"]);
+        [
+            "Cluster", "Alerts", "Stacks", "Catalog", "Services", "Images", "Pipelines", "Secrets", "Configs", "Networks", "Routes",
+            "Tokens",
+        ]);
         await Expect(tab.Card("Your services").Locator("a")).ToHaveTextAsync(["cart"]);
         await tab.FollowAsync("cart");
         await Expect(tab.Field("Service").Locator("a")).ToHaveTextAsync(["Overview", "Logs", "Revisions", "Spec"]);

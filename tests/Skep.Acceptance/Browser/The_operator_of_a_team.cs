@@ -65,7 +65,7 @@ public sealed class The_operator_of_a_team
 
     private static string ChromiumOn(LanNode node, Project project)
     {
-        project.Write("chromium", $"#!/bin/sh\nexec {string.Join(' ', node.Machine.Wrapper)} chromium \"$@\"\n");
+        project.Write("chromium", $"#!/bin/sh\nexec {string.Join(' ', node.Machine.Wrapper)} {ConsoleTab.Chromium} \"$@\"\n");
         File.SetUnixFileMode(project.PathOf("chromium"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
         return project.PathOf("chromium");
     }

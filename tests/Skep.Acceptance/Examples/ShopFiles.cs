@@ -7,7 +7,7 @@ internal static class ShopFiles
 {
     private static readonly string[] Modules = ["confluent_kafka", "flask", "kazoo", "psycopg2", "waitress"];
 
-    private static string BaseImages => Path.Combine(Repository.Root, "tests/Skep.Acceptance/Examples/base-images.sh");
+    public static string BaseImages => Path.Combine(Repository.Root, "tests/Skep.Acceptance/Examples/base-images.sh");
 
     public static void Need()
     {

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# base-images.sh debian|postgres SOCKET...: imports a stand-in for one of the shop's base images into these engines.
-# It is made of this machine's Debian files, and has the name that the shop asks for.
+# base-images.sh debian|postgres|catalog/PACKAGE SOCKET...: imports a stand-in for a base image of the shop or of a package into these
+# engines. It is made of this machine's Debian files, and has the name that they ask for.
 set -euo pipefail
-shop=$(dirname "$0")/../../../examples/shop
+repository=$(dirname "$0")/../../..
+shop=$repository/examples/shop
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 
@@ -10,7 +11,7 @@ trap 'rm -rf "$root"' EXIT
 copy() {
   local files
   files=$(while read -r path; do [ ! -f "$path" ] || echo "$path"; done)
-  { echo "$files"; { grep -E '/bin/|\.so$' <<<"$files" | xargs ldd 2>/dev/null || true; } | grep -oP '/\S+(?= \(0x)'; } |
+  { echo "$files"; { grep -E '/s?bin/|\.so$' <<<"$files" | xargs ldd 2>/dev/null; } | grep -oP '/\S+(?= \(0x)' || true; } |
     sort -u | xargs -d '\n' cp --dereference --parents --preserve=timestamps --target-directory "$root"
 }
 
@@ -18,17 +19,29 @@ script() { { echo '#!/bin/sh -e'; cat; } >"$root/bin/$1" && chmod +x "$root/bin/
 
 # It has the packages that the Dockerfile names and their Python dependencies, so a missing one is noticed. Its apt-get does nothing.
 debian() {
-  local packages known=''
-  packages=$(grep -oE '\b(curl|python3-[a-z0-9-]+)' "$shop/app/Dockerfile")
+  local dockerfile=${1:-$shop/app/Dockerfile} packages known=''
+  packages=$(sed -z 's/\\\n//g' "$dockerfile" | grep -oP -- '--no-install-recommends \K[^&]*' | xargs -n 1 | sort -u)
   while [ "$packages" != "$known" ]; do
     known=$packages
-    packages=$(dpkg-query -Wf '${Package}\n${Depends}\n${Pre-Depends}\n' $known | tr , '\n' | sed 's/.*| python3 .*//' |
-      grep -oP '^ ?\K(curl|(lib)?python3[a-z0-9.-]*)' | sort -u)
+    packages=$({ echo "$known"; dpkg-query -Wf '${Depends}\n${Pre-Depends}\n' $known | tr , '\n' | sed 's/^ *python3.*|.*//' |
+      grep -oP '^ ?\K((lib)?python3[a-z0-9.-]*|postgresql-client-\d+)' || true; } | sort -u)
   done
-  dpkg -L $packages | grep -E '^/usr/(bin|lib)/' |
+  dpkg -L $packages | grep -E '^/usr/(s?bin|lib|share/postgresql|share/prometheus)/' | grep -vE 'bitcode|llvmjit|/man/|promtool|amtool' |
     sed -E "p; s#([^/]*)\.py\$#__pycache__/\1.$(/usr/bin/python3 -c 'import sys; print(sys.implementation.cache_tag)').pyc#" | copy
   script apt-get </dev/null
-  name=$(sed -n 's/^FROM //p' "$shop/app/Dockerfile") settings=()
+  name=$(sed -n 's/^FROM //p' "$dockerfile") settings=()
+}
+
+catalog() {
+  debian "$repository/$1/image/Dockerfile"
+  find /usr/lib/locale/C.utf8 /usr/share/zoneinfo/UTC /usr/bin/{cat,chmod,install} | copy
+  install -d -m 1777 "$root/tmp"
+  install -d "$root/usr/local/bin"
+  script useradd <<'END'
+for name; do :; done
+echo "$name:x:$2:$2::/tmp:/bin/sh" >>/etc/passwd
+echo "$name:x:$2:" >>/etc/group
+END
 }
 
 # Like the official image, it creates the database on an empty volume, and requires the password from other containers.
@@ -56,7 +69,7 @@ cp /bin/busybox "$root/bin/sh"
 ln -s sh "$root/bin/rm"
 printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:999:999::/:/bin/sh nobody:x:65534:65534::/:/bin/sh >"$root/etc/passwd"
 printf '%s\n' root:x:0: postgres:x:999: nogroup:x:65534: >"$root/etc/group"
-"$1"
+case $1 in catalog/*) catalog "$1" ;; *) "$1" ;; esac
 for socket in "${@:2}"; do
   tar -C "$root" -c . | docker --host "unix://$socket" import - "$name"
   printf '%s\n' "FROM $name" "${settings[@]}" | docker --host "unix://$socket" build --tag "$name" -

@@ -20,6 +20,7 @@ public sealed class Packages_on_a_bare_machine(Packages packages)
         string installed = (await machine.RunAsync(Apt("install /root/skep.deb"), online: true, Timeout)).Ok;
 
         Assert.Contains("sudo swarmd install", installed, StringComparison.Ordinal);
+        Assert.DoesNotContain("Setting up linux-image", installed, StringComparison.Ordinal); // wireguard-tools recommends a kernel
         Assert.Equal("ok\n", (await machine.RunAsync("test -s /etc/ssl/certs/ca-certificates.crt && echo ok")).Ok);
         Assert.Equal("inactive\n", (await machine.RunAsync("systemctl is-active swarmd")).Output);
         Assert.Equal("", (await machine.RunAsync("systemd-analyze verify --man=no swarmd.service 2>&1")).Ok);

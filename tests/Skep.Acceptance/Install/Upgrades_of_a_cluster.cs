@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using Skep.Api;
 
 namespace Skep.Acceptance.Install;
@@ -115,7 +116,12 @@ public sealed class Upgrades_of_a_cluster
         File.Copy(swarmd, Path.Combine(bin, "swarmd"));
         await File.AppendAllTextAsync(Path.Combine(bin, "swarmd"), more);
         string package = root + ".tar.gz";
-        _ = (await Shell.RunAsync("tar", ["-C", root, "-czf", package, "skep"])).Ok;
+        _ = (await Shell.RunAsync("tar", ["-C", root, "-cf", root + ".tar", "skep"])).Ok;
+
+        // On a busy machine, gzip would take a minute.
+        await using FileStream archive = File.OpenRead(root + ".tar");
+        await using var compressed = new GZipStream(File.Create(package), CompressionLevel.Fastest);
+        await archive.CopyToAsync(compressed);
         return package;
     }
 

@@ -85,7 +85,8 @@ internal sealed class LanCluster : IAsyncDisposable
             :
             [
                 "--listen-control-api", Path.Combine(Skep.Directory, machine.Name + ".d", "swarm.sock"),
-                "--join-addr", Skep.Address, "--join-token",
+                "--join-addr", _nodes.Find(static n => n.Daemon is { Runs: true, Manages: true })?.Daemon.Address ?? Skep.Address,
+                "--join-token",
                 .. _nodes.Count < _managers
                     ? (string[])[await Skep.ManagerTokenAsync(), "--listen-remote-api", $"{machine.Address}:4242"]
                     : [await Skep.WorkerTokenAsync()],

@@ -22,7 +22,6 @@ public sealed class A_pasted_compose_file : IDisposable
     {
         Environment.SetEnvironmentVariable(Variable, null);
         _directory.Delete(recursive: true);
-        _service.Dispose();
         _call.Dispose();
     }
 
@@ -125,7 +124,7 @@ public sealed class A_pasted_compose_file : IDisposable
     [Fact]
     public async Task Is_refused_unread_if_it_exceeds_a_limit()
     {
-        using var service = new ComposeFilesService(static _ => throw new InvalidOperationException("it was read"));
+        var service = new ComposeFilesService(static _ => throw new InvalidOperationException("it was read"));
         TranslateComposeRequest[] requests =
         [
             new() { Text = new('ü', (ComposeFilesService.MaxTextBytes / 2) + 1) },
@@ -145,7 +144,7 @@ public sealed class A_pasted_compose_file : IDisposable
     [Fact]
     public async Task Is_refused_if_it_expands_to_more_than_can_be_deployed()
     {
-        using var service = new ComposeFilesService(
+        var service = new ComposeFilesService(
             static _ => new() { Stack = new() { Name = new('a', ComposeFilesService.MaxResponseBytes) } });
 
         RpcException refusal = await Assert.ThrowsAsync<RpcException>(() => service.Translate(new(), _call));
@@ -177,7 +176,7 @@ public sealed class A_pasted_compose_file : IDisposable
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var finish = new ManualResetEventSlim();
         int translations = 0;
-        using var service = new ComposeFilesService(_ =>
+        var service = new ComposeFilesService(_ =>
         {
             Interlocked.Increment(ref translations);
             started.TrySetResult();
@@ -187,7 +186,7 @@ public sealed class A_pasted_compose_file : IDisposable
         using var leaving = Call.From("manager");
         Task running = service.Translate(new(), leaving);
         await started.Task;
-        Task[] waiting = [.. Enumerable.Range(1, ComposeFilesService.MaxCalls - 1).Select(_ => service.Translate(new(), leaving))];
+        Task[] waiting = [.. Enumerable.Range(1, ComposeTurns.MaxCalls - 1).Select(_ => service.Translate(new(), leaving))];
 
         RpcException refusal = await Assert.ThrowsAsync<RpcException>(() => service.Translate(new(), _call));
         leaving.Hang();

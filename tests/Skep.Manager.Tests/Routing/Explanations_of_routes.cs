@@ -34,6 +34,16 @@ public sealed class Explanations_of_routes
     }
 
     [Fact]
+    public void Do_not_advise_to_allow_a_router_whose_node_is_down()
+    {
+        _c.StartRouter(NodeRole.Worker);
+        _c.Routers.Clear();
+        _c.Manager.Set("n1", NodeStatus.Types.State.Down);
+
+        Assert.Contains("its node is down", Assert.Single(_c.StatusProblems()));
+    }
+
+    [Fact]
     public void Name_an_unknown_middleware_in_why_the_status_the_log_and_the_metric_only_once_there_is_a_router()
     {
         _c.Add("web", null, Traefik("Host(`a.test`)", "traefik.http.routers.r.middlewares=login"));

@@ -1,4 +1,6 @@
 using Skep.Manager.Stacks;
+using Skep.Manager.Tests.Orchestration;
+using Skep.Manager.Why;
 using Skep.V1;
 using NodeCondition = Docker.Swarmkit.V1.NodeStatus.Types.State;
 
@@ -22,5 +24,29 @@ public sealed class DeploymentProblemsTests
         Array.ForEach(nodes, node => c.Manager.Set(node, NodeCondition.Ready));
         c.Manager.Run(30);
         Assert.Empty(DeploymentProblems.Find(c.Store, c.Why.Digest));
+    }
+
+    [Fact]
+    public void An_update_that_a_passing_fault_has_paused_continues_with_another_deployment()
+    {
+        var c = new StackCluster();
+        c.Succeed(WithImage("app:1"));
+        c.Manager.Run(600);
+        string? victim = null;
+        c.Manager.FateOf = task =>
+        {
+            victim ??= task.Spec.Container.Image == "app:2" ? task.Id : null;
+            return task.Id == victim ? Fate.FailsAfter(0.5) : StackCluster.FateOf(task);
+        };
+        Assert.Equal(Deployment.Types.State.Failed, c.Deploy(WithImage("app:2")).State);
+        c.Manager.Run(30);
+
+        string fix = Assert.Single(ServiceProblems.Find(c.Why.Digest)).Describe().Fix;
+
+        Assert.Matches("deploy its stack again. Otherwise: .* swarmctl service rollback", fix);
+        c.Succeed(WithImage("app:2"));
+        Assert.Empty(ServiceProblems.Find(c.Why.Digest));
+
+        static StackSpec WithImage(string image) => Shop.Of(Shop.Service("web", image).With(static spec => spec.Replicated.Replicas = 3));
     }
 }

@@ -31,6 +31,9 @@ public sealed class FakeControl : Control.ControlBase
     /// <summary>Runs when a service's tasks are asked for: where a test lets time go on.</summary>
     public Action? OnListTasks { get; set; }
 
+    /// <summary>What happens after a node was read by its ID.</summary>
+    public Action? OnGetNode { get; set; }
+
     /// <summary>The next updates meet a version that somebody else has changed.</summary>
     public void AnswerStale(int times) => _staleAnswers = times;
 
@@ -82,8 +85,12 @@ public sealed class FakeControl : Control.ControlBase
     public override Task<UpdateClusterResponse> UpdateCluster(UpdateClusterRequest request, ServerCallContext context) =>
         Change(request, new UpdateClusterResponse { Cluster = Find(Clusters, x => x.Id, "cluster", request.ClusterId) });
 
-    public override Task<GetNodeResponse> GetNode(GetNodeRequest request, ServerCallContext context) =>
-        Task.FromResult(new GetNodeResponse { Node = Find(Nodes, x => x.Id, "node", request.NodeId) });
+    public override Task<GetNodeResponse> GetNode(GetNodeRequest request, ServerCallContext context)
+    {
+        Node node = Find(Nodes, x => x.Id, "node", request.NodeId).Clone();
+        OnGetNode?.Invoke();
+        return Task.FromResult(new GetNodeResponse { Node = node });
+    }
 
     public override Task<ListNodesResponse> ListNodes(ListNodesRequest request, ServerCallContext context) =>
         Task.FromResult(new ListNodesResponse

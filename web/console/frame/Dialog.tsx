@@ -28,11 +28,11 @@ token.follow(dismiss);
 export const ask = (asked: Question): void => question.set(asked);
 
 /** Confirms, then does what `swarmctl NOUN remove NAME` does. */
-export function askToRemove(noun: string, name: string, consequence: Question["body"], run: Question["run"]): void {
+export function askToRemove(noun: string, name: string, consequence: Question["body"], run: Question["run"], group = [noun]): void {
   ask({
     title: `Remove the ${noun} ${name}?`,
     body: <p>{consequence}</p>,
-    command: swarmctl(noun, "remove", name),
+    command: swarmctl(...group, "remove", name),
     submit: "Remove",
     isDangerous: true,
     run,

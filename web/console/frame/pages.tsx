@@ -1,5 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { AlertsPage } from "../alerts/AlertsPage";
+import { CatalogPage } from "../catalog/CatalogPage";
+import { PackagePage } from "../catalog/PackagePage";
 import { CoordinationPage } from "../coordination/CoordinationPage";
 import { DataPlanePage } from "../dataplane/DataPlanePage";
 import { EditServicePage, NewServicePage } from "../editor/EditorPages";
@@ -49,6 +51,7 @@ export const PAGES: Record<string, (...rest: (string | undefined)[]) => Componen
   alerts: () => <AlertsPage />,
   services: servicePage,
   stacks: stackPage,
+  catalog: (name, stack) => (name ? <PackagePage key={[name, stack].join()} name={name} stack={stack} /> : <CatalogPage />),
   images: () => <ImagesPage />,
   pipelines: () => <PipelinesPage />,
   frameworks: (id, taskId) => (id ? <FrameworkPage id={id} taskId={taskId} /> : <FrameworksPage />),

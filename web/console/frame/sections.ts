@@ -16,6 +16,7 @@ export const SECTIONS = {
   ],
   Workloads: [
     section("stacks", "Stacks", viewers, "m12 3 9 4.5-9 4.5-9-4.5zM3 12l9 4.5 9-4.5M3 16.5l9 4.5 9-4.5"),
+    section("catalog", "Catalog", viewers, "M4 4h6v6H4zm10 0h6v6h-6zM4 14h6v6H4zm13 0v6m-3-3h6"),
     section("services", "Services", viewers, "m12 3 8 4v10l-8 4-8-4V7zM4 7l8 4 8-4m-8 4v10"),
     section("images", "Images", viewers, "M3 7h18v12H3zm3-3h12M8 11v4m4-4v4m4-4v4"),
     section("pipelines", "Pipelines", viewers, "M3 4h18l-7 8v7l-4 2v-9z"),

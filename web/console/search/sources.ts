@@ -91,6 +91,16 @@ export const SOURCES: Source[] = [
         .map(({ name, tag }) => ({ name, detail: tag, path: ["images"] })),
   ],
   [
+    "Packages",
+    "catalog",
+    async (send, search) =>
+      (await send("PackageCatalog/Search", { query: search })).entries?.map(({ name, version }) => ({
+        name,
+        detail: version,
+        path: ["catalog", name],
+      })),
+  ],
+  [
     "Secrets",
     "secrets",
     async (send, search) =>

@@ -8,13 +8,19 @@ import { Table } from "../parts/Table";
 import { visible } from "../text/format";
 import { usePermissions } from "../users/permissions";
 
-/** The stack's owner and grants. A leader of an earlier release has neither. */
-export function Access({ name }: { name: string }) {
+/** The stack's owner, its grants and the teams that it is shared with. A leader of an earlier release has none of them. */
+export function Access({ name, canShare }: { name: string; canShare: boolean }) {
   const canGrant = usePermissions().has("ADMINISTRATOR");
   const access = useWatch("Stacks/GetAccess", { name }).response;
-  if (!access || !(canGrant || access.owner || access.grants)) return null;
+  if (!access || !(canGrant || access.owner || access.grants || access.shared_with || canShare)) return null;
+  const actions = (
+    <>
+      {canShare && <button onClick={() => share(name)}>Share</button>}
+      {canGrant && <button onClick={() => grant(name, !access.owner)}>Grant</button>}
+    </>
+  );
   return (
-    <Card title="Access" actions={canGrant && <button onClick={() => grant(name, !access.owner)}>Grant</button>}>
+    <Card title="Access" actions={actions}>
       {access.owner && (
         <p>
           The stack belongs to <code>{visible(access.owner)}</code>.
@@ -30,8 +36,46 @@ export function Access({ name }: { name: string }) {
           ["Actions", (granted) => canGrant && <button onClick={() => revoke(name, granted)}>Revoke</button>, "buttons"],
         ]}
       />
+      {access.shared_with && (
+        <Table
+          rows={access.shared_with}
+          keyOf={(team) => team}
+          empty=""
+          columns={[
+            ["Shared with", (team) => <code>{visible(team)}</code>, "wide"],
+            ["Actions", (team) => canShare && <button onClick={() => unshare(name, team)}>Stop sharing</button>, "buttons"],
+          ]}
+        />
+      )}
     </Card>
   );
+}
+
+function share(name: string) {
+  ask({
+    title: `Share the stack ${name}`,
+    body: (
+      <>
+        <p>The team can then use the networks and secrets that the stack exports, such as the password of a database.</p>
+        <Field label="Team" name="team" hint="The label of its role, such as team=shop." />
+      </>
+    ),
+    submit: "Share",
+    run: (entries) => call("Stacks/Share", { name, add: [entries.text("team").trim()] }),
+    done: "Shared.",
+  });
+}
+
+function unshare(name: string, team: string) {
+  ask({
+    title: `Stop sharing with ${visible(team)}?`,
+    body: <p>Its services that use the stack keep running, and the team may still know the password.</p>,
+    command: swarmctl("stack", "unshare", name, team),
+    submit: "Stop sharing",
+    isDangerous: true,
+    run: () => call("Stacks/Share", { name, remove: [team] }),
+    done: "It is no longer shared.",
+  });
 }
 
 function grant(name: string, needsOwner: boolean) {

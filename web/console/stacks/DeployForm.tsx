@@ -6,14 +6,13 @@ import type { Editor } from "../libraries/editor";
 import { useAction } from "../parts/action";
 import { Check, Entries, Field } from "../parts/Form";
 import { Card } from "../parts/Layout";
-import { ErrorNote, State } from "../parts/State";
-import { counted } from "../text/format";
+import { DeployBar } from "./DeployBar";
 import { withFile } from "./kept";
 import { OtherFiles } from "./OtherFiles";
 import { PlanView } from "./PlanView";
 import { ProblemList } from "./ProblemList";
 import { type Problem } from "./problems";
-import { canDeploy, cautionsOf, check, deploy, type Draft, review, type Review } from "./review";
+import { check, deploy, type Draft, review, type Review } from "./review";
 import { SourceCard } from "./SourceCard";
 
 const TYPING_PAUSE_MS = 600;
@@ -69,7 +68,6 @@ export function DeployForm({ name, cancelPath, initial }: { name: string; cancel
     stackDrafts.delete(cancelPath);
     if (form.current) goTo("stacks", seen.stack?.name);
   }
-  const isReady = current && canDeploy(current);
   const shared = { draft, problems, onChange: change };
   return (
     <form ref={form} class="stack" autoComplete="off" onSubmit={plan}>
@@ -87,35 +85,11 @@ export function DeployForm({ name, cancelPath, initial }: { name: string; cancel
         {problems.length > 0 && <ProblemList problems={problems} onShow={(source, line) => editors[source].current?.selectLine(line)} />}
         {current?.plan && <PlanView name={current.stack?.name} plan={current.plan} />}
       </div>
-      <div class="card deploy">
-        <ErrorNote error={action.error} />
-        <div class="heading">
-          <div class="plan" role="status">
-            {action.isBusy ? (
-              <State tone="busy">{reviewed ? "Deploying…" : "Planning…"}</State>
-            ) : (
-              <Verdict current={current} problems={problems} />
-            )}
-          </div>
-          <div class="actions">
-            <a class="button" href={cancelPath} onClick={() => stackDrafts.delete(cancelPath)}>
-              Cancel
-            </a>
-            <button class={isReady ? undefined : "primary"} aria-disabled={action.isBusy}>
-              Plan
-            </button>
-            <button
-              type="button"
-              class={isReady ? "primary" : undefined}
-              disabled={!isReady}
-              aria-disabled={action.isBusy}
-              onClick={() => current && action.run(() => start(current))}
-            >
-              Deploy
-            </button>
-          </div>
-        </div>
-      </div>
+      <DeployBar action={action} current={current} problems={problems} verb="Deploy" deploy={start}>
+        <a class="button" href={cancelPath} onClick={() => stackDrafts.delete(cancelPath)}>
+          Cancel
+        </a>
+      </DeployBar>
     </form>
   );
 }
@@ -146,23 +120,4 @@ function Options({ initial }: { initial: Draft }) {
       <Check label="Prune: remove services that are not in the file" name="prune" initial={initial.prune} />
     </Card>
   );
-}
-
-function Verdict({ current, problems }: { current?: Review; problems: Problem[] }) {
-  const [first, ...others] = problems.filter(({ isError }) => isError);
-  if (first) {
-    const place = first.line && !first.file ? `Line ${first.line}: ` : "";
-    return (
-      <State tone="bad">
-        {place}
-        {first.message}
-        {others.length > 0 && ` (and ${counted(others.length, "more error")})`}
-      </State>
-    );
-  }
-  if (!current) return <State tone="idle">Plan shows what would change. It changes nothing.</State>;
-  if (current.isReplacement)
-    return <State tone="warning">Nothing was deployed, because the cluster has changed. Review the new plan.</State>;
-  const cautions = cautionsOf(current);
-  return <State tone={cautions ? "warning" : "good"}>Ready to deploy{cautions && `, with ${cautions}`}.</State>;
 }

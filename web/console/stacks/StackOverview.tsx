@@ -1,5 +1,6 @@
 import type { GetStackResponse, RouteRow, ServiceRow } from "@contracts";
 import { useWatch } from "../api/watch";
+import { Installed } from "../catalog/Installed";
 import { ServiceTrouble } from "../cluster/Troubles";
 import { pathTo } from "../frame/route";
 import { Command, swarmctl } from "../parts/Command";
@@ -65,6 +66,7 @@ export function StackOverview({ name, stack, routes = [], canChange }: Props) {
         <LatestDeployment name={name} deployment={deployment} services={services} canChange={canChange} />
       )}
       <Troubles services={services} />
+      {stack.package && <Installed key={name} stack={name} installed={stack.package} canChange={canChange} />}
       <Card title="Services">
         <Table
           rows={services}
@@ -81,7 +83,7 @@ export function StackOverview({ name, stack, routes = [], canChange }: Props) {
       )}
       <Volumes stack={stack} />
       <UsageCharts of="STACK" id={name} changes={markers} />
-      <Access name={name} />
+      <Access name={name} canShare={canChange && !!stack.package} />
       <Command line={swarmctl("stack", "services", name)} />
     </>
   );

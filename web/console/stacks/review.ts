@@ -1,20 +1,14 @@
 // From a pasted file to its plan, and from the plan to a deployment. The file and its variables travel only in request bodies.
 import type { DeployStackRequest, StackPlan, StackSource, StackSpec } from "@contracts";
-import { encodeText } from "../api/bytes";
 import type { call } from "../api/client";
-import { fail, Refused } from "../api/errors";
-import { pinImage } from "../services/pin";
-import { bytes, counted } from "../text/format";
+import { Refused } from "../api/errors";
+import { counted } from "../text/format";
 import { otherFilesOf, withKeptImages } from "./kept";
+import { checkSize, deployAsPlanned, explain, pinAndPlan } from "./planning";
 import { type Problem, problemsOfFile, problemsOfPlan, type Source, sorted } from "./problems";
-import { lacksStacks, NEEDS_UPGRADE } from "./support";
 
-// The limits of ComposeFiles/Translate, and of any request.
+// The limits of ComposeFiles/Translate.
 export const MAX_BYTES: Record<Source, number> = { text: 1024 * 1024, variables: 256 * 1024 };
-const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
-const FINGERPRINT_BYTES = 1024;
-const CONCURRENT_LOOKUPS = 4;
-const IMAGE_FIELD = "task.container.image";
 
 export interface Draft extends Record<Source, string> {
   name: string;
@@ -40,10 +34,12 @@ export interface Review {
   isReplacement?: boolean;
 }
 
-export const canDeploy = ({ plan, problems }: Review): boolean => plan !== undefined && !problems.some(({ isError }) => isError);
+type Outcome = Pick<Review, "plan" | "problems">;
+
+export const canDeploy = ({ plan, problems }: Outcome): boolean => plan !== undefined && !problems.some(({ isError }) => isError);
 
 /** What in a plan without errors deserves a second look; empty if nothing does. */
-export function cautionsOf({ plan: { objects = [] } = {}, problems }: Review): string {
+export function cautionsOf({ plan: { objects = [] } = {}, problems }: Outcome): string {
   const counts = [
     [problems.length, "warning", ""],
     [objects.filter(({ action }) => action === "REMOVE").length, "removal", ""],
@@ -80,9 +76,7 @@ export async function review(send: typeof call, draft: Draft): Promise<Review> {
   if (!fromFile) return { draft, problems: sorted(ofFile) };
   const translated = draft.updatesImages ? fromFile : withKeptImages(fromFile, draft.kept?.images);
 
-  const first = await planOf(send, requestOf(translated, source, draft));
-  const { stack, unpinned } = await pinImages(send, translated, toPin(first, draft));
-  const plan = JSON.stringify(stack) === JSON.stringify(translated) ? first : await planOf(send, requestOf(stack, source, draft));
+  const { stack, plan, unpinned } = await pinAndPlan(send, requestOf(translated, source, draft), draft.updatesImages);
   const ofPlan = problemsOfPlan(plan, stack.locations, otherFiles);
   return {
     draft,
@@ -122,48 +116,8 @@ async function laterDeployment(send: typeof call, { name, kept }: Draft): Promis
 
 /** Deploys exactly what was reviewed. If the cluster has changed since, it deploys nothing and returns a new review. */
 export async function deploy(send: typeof call, { draft, stack = {}, source, plan }: Review): Promise<Review | undefined> {
-  try {
-    const { deployment } = await send("Stacks/Deploy", { ...requestOf(stack, source, draft), fingerprint: plan?.fingerprint });
-    if (deployment) return undefined;
-  } catch (error) {
-    if (!(error instanceof Refused && error.code === "Aborted")) explain(error);
-  }
+  if (await deployAsPlanned(send, requestOf(stack, source, draft), plan)) return undefined;
   return { ...(await review(send, draft)), isReplacement: true };
-}
-
-function planOf(send: typeof call, request: DeployStackRequest): Promise<StackPlan> {
-  checkSize("With its aliases and variables expanded, the stack", JSON.stringify(request), MAX_REQUEST_BYTES - FINGERPRINT_BYTES);
-  return send("Stacks/Plan", request).catch(explain);
-}
-
-// By default only new images are pinned, so an unchanged file restarts nothing.
-function toPin({ objects = [] }: StackPlan, { updatesImages }: Draft): Set<string | undefined> {
-  const services = objects.filter(({ kind }) => kind === "service");
-  const changed = services.filter(({ action, plan }) => action === "CREATE" || plan?.changes?.some(({ field }) => field === IMAGE_FIELD));
-  return new Set((updatesImages ? services : changed).map(({ plan }) => plan?.name));
-}
-
-async function pinImages(
-  send: typeof call,
-  stack: StackSpec,
-  names: Set<string | undefined>,
-): Promise<{ stack: StackSpec; unpinned: Problem[] }> {
-  const services = [...(stack.services ?? [])];
-  const warnings = new Set<string>();
-  const queue = services.entries();
-  async function pinNext() {
-    for (const [index, service] of queue) {
-      if (!service.spec || !names.has(service.spec.annotations?.name)) continue;
-      const { spec, warning } = await pinImage(send, service.spec);
-      services[index] = { ...service, spec };
-      if (warning) warnings.add(warning);
-    }
-  }
-  await Promise.all(Array.from({ length: CONCURRENT_LOOKUPS }, pinNext));
-  return {
-    stack: stack.services ? { ...stack, services } : stack,
-    unpinned: [...warnings].map((message) => ({ isError: false, message, source: "text" })),
-  };
 }
 
 const requestOf = (stack: StackSpec, source: StackSource | undefined, { prune, owner }: Draft): DeployStackRequest => ({
@@ -172,11 +126,3 @@ const requestOf = (stack: StackSpec, source: StackSource | undefined, { prune, o
   prune,
   owner: owner?.trim(),
 });
-
-function checkSize(what: string, text: string, maxBytes: number): void {
-  if (encodeText(text).length > maxBytes) fail(`${what} is larger than the limit of ${bytes(maxBytes)}. Use swarmctl stack deploy.`);
-}
-
-function explain(error: unknown): never {
-  throw error instanceof Refused && lacksStacks(error.code, error.message) ? new Error(NEEDS_UPGRADE) : error;
-}

@@ -26,6 +26,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private readonly EngineServices _services;
     private readonly string _name;
     private readonly ContainerWatch _watch;
+    private readonly ContainerHealth _health;
     private readonly ContainerStop _stop;
     private readonly ContainerProcess _process;
     private readonly ContainerFiles _files;
@@ -46,6 +47,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         _name = ObjectNames.Of(task);
         services.BuiltInClients.Add(this, task);
         _watch = new ContainerWatch(_name, task.Id, services);
+        _health = new ContainerHealth(task, services);
         _files = new ContainerFiles(services.Engine, _name);
         _mounts = new ContainerMounts(task, dependencies, _overlays, services);
         _engineApi = new ContainerEngineApi(task, services);
@@ -76,8 +78,8 @@ internal sealed class DockerController : IController, IReachableController, IExe
         HostOptionCheck.Require(_task, _services.Options.AllowedHostAccess);
         await ContainerHostOptions.RequireModulesAsync(_task, Engine, ct);
         System.Version version = await Engine.VersionAsync(ct);
-        CreateContainerParameters request =
-            ContainerRequest.Of(_task, _services.Options.StateDirectory, _services.Files.Mounts(_task), version);
+        CreateContainerParameters request = ContainerRequest.Of(
+            ContainerValues.Expand(_task, _dependencies), _services.Options.StateDirectory, _services.Files.Mounts(_task), version);
         await _engineApi.AddToAsync(request, ct);
         _mounts.AddDisplay(request);
         _overlays.AddTo(request, version);
@@ -164,7 +166,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         {
             ContainerInspectResponse container = inspection.Container
                 ?? throw new TaskRejectedException("the container was removed while it was starting");
-            if (inspection.HasEnded || !HasHealthcheck(container))
+            if (inspection.HasEnded || !ContainerHealth.HasCheck(container))
             {
                 // If the container has ended already, WaitAsync reports how.
                 return;
@@ -177,7 +179,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
                 case "healthy":
                     _watch.ForgetFailedCheck();
                     return;
-                case "unhealthy" when IsInStartPeriod(container):
+                case "unhealthy" when _health.IsInStartPeriod(container):
                     throw new TaskTemporaryException(TaskErrors.NotHealthyYet);
                 case "unhealthy":
                     await ShutdownAsync(ct);
@@ -234,20 +236,17 @@ internal sealed class DockerController : IController, IReachableController, IExe
 
             await KeepEngineApiAsync(container, ct);
             await RequireSharedNetworkAsync(container, ct);
-            if (container.State!.Health is { } health
-                && (health.Status == "unhealthy" || _services.UnhealthyMarks.Of(_task.Id) is not null))
+            if (_health.IsUnhealthy(container))
             {
-                // A withdrawal is permanent, so the task must end even if it recovers before its stop signal.
-                _services.UnhealthyMarks.Set(_task.Id, _services.Options.Time.GetUtcNow());
+                _health.MarkUnhealthy();
+                await _dependencies.ReportProblemAsync(TaskErrors.CheckFailing);
                 await (_dependencies.Network?.WithdrawAsync(ct) ?? Task.CompletedTask);
                 await ShutdownAsync(ct);
                 throw new TaskRejectedException(TaskErrors.Unhealthy);
             }
 
-            // A running task may still be of use, and an upgrade alone restarts nothing. So the user decides when it is replaced.
-            string? mismatch = FindMismatch(inspection);
-            await _dependencies.ReportMismatchAsync(mismatch is null ? "" : $"{mismatch}. {TaskReplacement.Advise(_task)}");
-            await _watch.NextAsync(inspection, ct, _sharedNetwork is null ? null : SharedNetwork.CheckInterval);
+            await _dependencies.ReportProblemAsync(FindProblem(inspection));
+            await _watch.NextAsync(inspection, ct, _sharedNetwork is null ? _health.PollInterval : SharedNetwork.CheckInterval);
         }
     }
 
@@ -351,9 +350,6 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private static TimeSpan GraceOf(SwarmTask task) =>
         FrameworkTasks.GraceOf(task) ?? task.Spec.Container.StopGracePeriod?.ToTimeSpan() ?? ContainerStop.DefaultGrace;
 
-    private static bool HasHealthcheck(ContainerInspectResponse container) =>
-        container.Config?.Healthcheck?.Test is { Count: > 0 } test && test[0] != "NONE";
-
     private static ContainerStatus StatusOf(ContainerInspectResponse container) => new()
     {
         ContainerId = container.ID,
@@ -361,12 +357,19 @@ internal sealed class DockerController : IController, IReachableController, IExe
         ExitCode = (int)container.State!.ExitCode,
     };
 
+    private string FindProblem(Inspection inspection)
+    {
+        if (_health.IsFailingMember(inspection.Container))
+        {
+            return TaskErrors.CheckFailing;
+        }
+
+        // A running task may still be of use, and an upgrade alone restarts nothing. So the user decides when it is replaced.
+        return FindMismatch(inspection) is { } mismatch ? $"{mismatch}. {TaskReplacement.Advise(_task)}" : "";
+    }
+
     private string? FindMismatch(Inspection inspection) =>
         inspection.Container is { } container ? ContainerMismatch.Find(_task, _services.Files.Mounts(_task), container) : null;
-
-    private bool IsInStartPeriod(ContainerInspectResponse container) => ComposeDefaults.HasStartPeriod(_task)
-        && _services.Options.Time.GetUtcNow() - DateTimeOffset.Parse(container.State!.StartedAt, CultureInfo.InvariantCulture)
-            < ComposeDefaults.StartPeriod;
 
     private async Task<bool> WasStoppedByRequestAsync(ContainerInspectResponse container, CancellationToken ct)
     {

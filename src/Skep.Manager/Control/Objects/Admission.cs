@@ -10,6 +10,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Orchestration.Updates;
 using Skep.Manager.Routing.Claims;
+using Skep.Manager.Volumes;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Notations;
@@ -141,6 +142,17 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         }
         tx.Update(service);
         return service;
+    }
+
+    /// <summary>As <see cref="UpdateService"/>, for a request that is no step of a stack's deployment.</summary>
+    public Service? UpdateServiceDirectly(UpdateServiceRequest request)
+    {
+        if (request.Rollback != UpdateServiceRequest.Types.Rollback.Previous && tx.Get<Service>(request.ServiceId) is { } stored
+            && MemberRules.WhyNotDirectly(tx, request.Spec, stored) is { } why)
+        {
+            errors.Add(MemberRules.Field, why, StatusCode.FailedPrecondition);
+        }
+        return UpdateService(request);
     }
 
     /// <summary>Creates a network; null if there are errors.</summary>

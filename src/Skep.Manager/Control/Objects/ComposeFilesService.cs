@@ -7,22 +7,20 @@ using Skep.V1;
 
 namespace Skep.Manager.Control;
 
-/// <summary>Translates pasted compose files, one at a time, so that they take at most one core and one file's memory.</summary>
-public sealed class ComposeFilesService : ComposeFiles.ComposeFilesBase, IDisposable
+/// <summary>Translates pasted compose files.</summary>
+public sealed class ComposeFilesService : ComposeFiles.ComposeFilesBase
 {
     // The console checks these two before it sends a file (web/console/stacks/review.ts).
     internal const int MaxTextBytes = 1024 * 1024;
     internal const int MaxVariablesBytes = 256 * 1024;
     internal const int MaxProfiles = 100;
     internal const int MaxNameBytes = 256;
-    internal const int MaxCalls = 16;
 
     // Aliases and variables can make a stack larger than its file. Stacks/Deploy would not accept a larger one.
     internal const int MaxResponseBytes = 4 * 1024 * 1024;
 
     private readonly Func<TranslateComposeRequest, TranslateComposeResponse> _translate;
-    private readonly SemaphoreSlim _turn = new(1);
-    private int _calls;
+    private readonly ComposeTurns _turns = new();
 
     public ComposeFilesService()
         : this(PastedFile.Translate)
@@ -35,31 +33,16 @@ public sealed class ComposeFilesService : ComposeFiles.ComposeFilesBase, IDispos
     public override async Task<TranslateComposeResponse> Translate(TranslateComposeRequest request, ServerCallContext context)
     {
         Check(request);
-        try
+        TranslateComposeResponse response = await _turns.RunAsync(() => _translate(request), context.CancellationToken);
+        if (response.Source is not null && response.CalculateSize() > StackLimits.MaxBytes)
         {
-            if (Interlocked.Increment(ref _calls) > MaxCalls)
-            {
-                throw new RpcException(new(StatusCode.ResourceExhausted, $"{MaxCalls} compose files are waiting to be read: try again"));
-            }
-            TranslateComposeResponse response = await TranslateInTurnAsync(request, context.CancellationToken);
-            if (response.Source is not null && response.CalculateSize() > StackLimits.MaxBytes)
-            {
-                response.Source = null;
-                response.Problems.Add(new ComposeProblem { Message = "the stack is too large to keep its files for export and editing" });
-            }
-            return response.CalculateSize() <= MaxResponseBytes
-                ? response
-                : throw Refusal.Invalid(
-                    $"with its aliases and variables expanded, the file exceeds the limit of {ByteSizes.Format(MaxResponseBytes)}: "
-                    + "split it into several stacks");
+            response.Source = null;
+            response.Problems.Add(new ComposeProblem { Message = "the stack is too large to keep its files for export and editing" });
         }
-        finally
-        {
-            Interlocked.Decrement(ref _calls);
-        }
+        return response.CalculateSize() <= MaxResponseBytes ? response : throw Refusal.Invalid(
+            $"with its aliases and variables expanded, the file exceeds the limit of {ByteSizes.Format(MaxResponseBytes)}: "
+            + "split it into several stacks");
     }
-
-    public void Dispose() => _turn.Dispose();
 
     private static void Check(TranslateComposeRequest request)
     {
@@ -85,21 +68,6 @@ public sealed class ComposeFilesService : ComposeFiles.ComposeFilesBase, IDispos
         if (Encoding.UTF8.GetByteCount(text) is var size && size > maxBytes)
         {
             throw Refusal.Invalid($"{what} has {size} bytes: expected at most {maxBytes}");
-        }
-    }
-
-    private async Task<TranslateComposeResponse> TranslateInTurnAsync(TranslateComposeRequest request, CancellationToken ct)
-    {
-        await _turn.WaitAsync(ct);
-        try
-        {
-            // Handlers run on the sockets' threads, which must not block. A translation that has started keeps its turn until it ends,
-            // even if the caller leaves; the reader's limits bound that time.
-            return await Task.Run(() => _translate(request), ct);
-        }
-        finally
-        {
-            _turn.Release();
         }
     }
 }

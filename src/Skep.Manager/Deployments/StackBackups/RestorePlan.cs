@@ -113,6 +113,7 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
                 IsDirectory = isDirectory,
             });
         }
+        CheckReplicas(planned);
         planned.Plan.Warnings.Add(FindMismatches(store).Select(static text => new SpecProblem { Message = text }));
 
         bool Exists(string volume) => store.Read(view => VolumeChecks.FindNode(view, volume)) is not null
@@ -203,7 +204,7 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
 
     private void CheckPermission(ClusterStore store, StackAccess access, string volume, bool exists)
     {
-        if (request.Deploy.AnyLabel.Count == 0 || access.Owns(volume) || access.Grants.Contains(StackGrants.OfVolume(volume)))
+        if (request.Deploy.AnyLabel.Count == 0 || access.Entrusts(volume))
         {
             return;
         }
@@ -213,6 +214,32 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
         if (!isOfImage)
         {
             throw Refusal.Denied(OwnedVolumes.ExistsAlready(stack.Name, newOwner: null, volume));
+        }
+    }
+
+    // Members that must be on different nodes would not all start.
+    private void CheckReplicas(PlannedDeployment planned)
+    {
+        foreach (ServiceSpec spec in request.Deploy.Stack.Services.Select(static service => service.Spec)
+            .Where(static spec => SkepLabels.Requested(spec).HasReplicatedVolumes && spec.Task.Placement?.MaxReplicas == 1))
+        {
+            HashSet<string> names = [.. VolumesOf(spec)];
+            int nodes = Volumes.Where(volume => names.Contains(volume.Name)).DistinctBy(static volume => volume.NodeId).Count();
+            if (nodes == 0 || (ulong)nodes >= spec.Replicated.Replicas)
+            {
+                continue;
+            }
+            string problem = $"service {spec.Annotations.Name} has {spec.Replicated.Replicas} members, and their volumes would be on "
+                + UserText.Count(nodes, "node");
+            if (request.NodeId.Length == 0)
+            {
+                throw Refusal.Precondition($"{problem}: add nodes, or restore with --node, and then lower the number of members");
+            }
+            planned.Plan.Warnings.Add(new SpecProblem
+            {
+                Message = $"{problem}, so the deployment will not finish. Once the restore has succeeded, stop waiting, lower the number "
+                    + "of members, and delete the volumes of the others",
+            });
         }
     }
 

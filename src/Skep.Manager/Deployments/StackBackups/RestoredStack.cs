@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Stacks;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Notations;
@@ -8,7 +9,7 @@ using Skep.V1;
 
 namespace Skep.Manager.StackBackups;
 
-/// <summary>Decides what a restore deploys, and under which names the data comes back. Pure.</summary>
+/// <summary>Decides what a restore deploys, and under which names the data comes back. Pure, apart from new instances.</summary>
 internal sealed class RestoredStack
 {
     private readonly Drill? _drill;
@@ -16,14 +17,14 @@ internal sealed class RestoredStack
     /// <exception cref="Grpc.Core.RpcException">The request is invalid.</exception>
     public RestoredStack(StackBackupManifest manifest, RestoreStackRequest request)
     {
-        (Manifest, Name) = (manifest, request.As.Length > 0 ? request.As : manifest.Stack.Name);
+        (Manifest, Name) = (ReplicaBackups.Expand(manifest), request.As.Length > 0 ? request.As : manifest.Stack.Name);
         if (StackLimits.WhyInvalidName(Name) is { } invalid)
         {
             throw Refusal.Invalid(invalid);
         }
         if (Name != manifest.Stack.Name)
         {
-            _drill = new(manifest, Name, request.With);
+            _drill = new(Manifest, Name, request.With);
         }
         else if (request.With.Count > 0)
         {
@@ -73,7 +74,11 @@ internal sealed class RestoredStack
             spec.Annotations.Labels.Remove(SkepLabels.BindNode.Name);
             StackNodes.Unconstrain(spec, nodeId => !isNode(nodeId));
         }
+        RenewValues(stack);
         _drill?.Apply(stack);
+
+        // Its notes name the original, and an upgrade would end the drill's isolation.
+        stack.Package = _drill is null ? stack.Package : null;
 
         // The drill has renamed the services, but kept their order.
         HashSet<string> leftOut =
@@ -97,6 +102,20 @@ internal sealed class RestoredStack
 
         // With the files, an edit of the drill would bring back all that it is cut off from.
         return new() { Stack = stack, Source = _drill is null ? Manifest.Source : null, Owner = Manifest.Owner, Prune = true };
+    }
+
+    // The secrets get references, so that a rollback to this deployment never brings an earlier value back.
+    private static void RenewValues(StackSpec stack)
+    {
+        Dictionary<string, string> known = SecretValues.Known(stack, installed: null);
+        foreach (SecretSpec secret in stack.Secrets)
+        {
+            secret.Data = SecretValues.WithReferences(secret.Data, known);
+        }
+        foreach (GeneratedValue instance in stack.Values.Where(static value => value.Kind == GeneratedValue.Types.Kind.Instance))
+        {
+            instance.Value = Installations.Generate(instance);
+        }
     }
 
     // A directory that the backup should have had must not be created empty.

@@ -43,7 +43,7 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         IVolumeSession? streams = manifest.Stack.Topics.Count > 0 ? await attempt.OpenAsync(nodeId: "", VolumeBackups.Streams, ct) : null;
         await (streams?.RunAsync(StepAction.Measure, ct) ?? Task.CompletedTask);
         var volumes = new VolumeCopies(attempt, _repository, manifest);
-        await volumes.CopyAsync(CheckDeployment, ct);
+        await volumes.CopyAsync(CheckBeforeStop, ct);
         CheckDeployment();
 
         // Topics follow the volumes, so that a consumer with its position in a database finds the records that it has yet to read.
@@ -104,7 +104,12 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         {
             return $"waiting for deployment {running.Number}";
         }
-        List<string> volumes = StackData.Of(view, _stack, StackData.ServicesByStack(view)[_stack]).Volumes;
+        List<Service> services = [.. StackData.ServicesByStack(view)[_stack]];
+        if (services.Find(service => ReplicaBackups.IsFailingOver(view, service)) is { } replicated)
+        {
+            return $"waiting for a healthy member of {replicated.Spec.Annotations.Name}";
+        }
+        List<string> volumes = StackData.Of(view, _stack, services).Volumes;
         return StoredOperations.Active(view).Select(static stored => stored.Operation)
             .Where(other => other.Id != attempt.Operation.Id && other.Volumes.Any(volumes.Contains))
             .Select(static other => $"waiting for the {other.Description}").FirstOrDefault();
@@ -143,6 +148,15 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
 
     private static IEnumerable<string> WritersOf(StackBackupManifest manifest) =>
         manifest.Volumes.SelectMany(static volume => volume.Services).Distinct();
+
+    private void CheckBeforeStop()
+    {
+        CheckDeployment();
+        if (attempt.Read(view => ReplicaBackups.FindUnhealthy(view, _manifest)) is { } volume)
+        {
+            throw new OperationOutdatedException($"the member with volume {volume} is no longer healthy");
+        }
+    }
 
     private void CheckDeployment()
     {

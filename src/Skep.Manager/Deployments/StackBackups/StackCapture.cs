@@ -4,6 +4,7 @@ using Skep.Api;
 using Skep.Manager.Images;
 using Skep.Manager.Stacks;
 using Skep.Manager.VolumeOperations;
+using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Stacks;
@@ -32,6 +33,7 @@ internal sealed class StackCapture
         Spec = new() { Name = stack, Backup = _deployment?.Backup, Topics = { _deployment?.Topics ?? [] } };
         Spec.Services.Add(Services.Select(Declare));
         _kept = _deployment is null ? null : KeptDeployments.Find(view, stack, _deployment.Number);
+        AddInstallation();
         Spec.InactiveServices.Add((_kept?.Stack.InactiveServices ?? []).Except(Services.Select(StackObjects.NameOf)));
         Spec.Networks.Add(
             _objects.Members.OfType<Network>().Where(network => StoredDeployments.LeavingNetworks.Find(view, network.Id) is null)
@@ -49,6 +51,8 @@ internal sealed class StackCapture
         var data = StackData.Of(_view, Spec.Name, Services);
         string? nodeId =
             Services.Select(static s => s.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.Node)).OfType<string>().FirstOrDefault();
+        ILookup<string, string> replicas = ReplicaBackups.Choose(_view, Services);
+        IEnumerable<string> volumes = data.Volumes.Except(replicas.SelectMany(static names => names));
         return new()
         {
             Format = StackRepository.Format,
@@ -58,19 +62,46 @@ internal sealed class StackCapture
             SourceReaders = { ReadersOfSource() },
             Owner = _access.Owner,
             NodeName = nodeId is null ? "" : VolumeChecks.NameOf(_view, nodeId),
-            Volumes = { data.Volumes.Select(Describe), data.Directories.Select(Describe) },
+            Volumes = { volumes.Select(volume => Describe(volume, replicas[volume])), data.Directories.Select(Describe) },
             Images = { ImageArchive.UsedBy(_view, Services.Select(static service => service.Spec)) },
             Gaps = { data.Gaps },
         };
     }
 
-    private BackedUpVolume Describe(string volume) => new()
+    // Other stacks may use an exported secret that no service of this one does.
+    private void AddInstallation()
+    {
+        HashSet<string> retired = [.. _deployment?.RetiredFiles ?? []];
+        IEnumerable<Secret> exported = _objects.Members.OfType<Secret>().Where(static s => StackLabels.IsExported(s.Spec.Annotations));
+        foreach (Secret secret in exported.Where(secret => !retired.Contains(secret.Id)))
+        {
+            NameOf(typeof(Secret), secret.Id);
+        }
+        if (SharedKinds.InstallationOf(_view, Spec.Name) is { } installed && installed.Owner == _access.Owner)
+        {
+            Spec.Package = installed.Package;
+            Spec.Values.Add(installed.Values);
+        }
+    }
+
+    private BackedUpVolume Describe(string volume, IEnumerable<string> replicas) => new()
     {
         Name = volume,
         NodeName = NodeNames.Of(VolumeChecks.NodeOf(_view, volume)),
-        IsEntrusted = _access.Owns(volume) || _access.Grants.Contains(StackGrants.OfVolume(volume))
-            || Services.Exists(service => ImageVolumes.Of(service.Spec).Any(kept => kept.Name == volume)),
+        IsEntrusted = IsEntrusted(volume),
+        Replicas = { replicas.Select(DescribeReplica) },
     };
+
+    // Its node may be lost. Any name that the others do not have keeps it apart from them.
+    private BackedUpVolume DescribeReplica(string volume) => new()
+    {
+        Name = volume,
+        NodeName = StoredVolumes.Find(_view, volume)?.CopyFor("")?.NodeName ?? volume,
+        IsEntrusted = IsEntrusted(volume),
+    };
+
+    private bool IsEntrusted(string volume) => _access.Entrusts(volume)
+        || Services.Exists(service => ImageVolumes.Of(service.Spec).Any(kept => kept.Name == volume));
 
     private BackedUpVolume Describe(PinnedDirectory directory)
     {

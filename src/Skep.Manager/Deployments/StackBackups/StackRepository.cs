@@ -95,8 +95,10 @@ internal sealed class StackRepository(BackupRepository location, string stack, s
 
     /// <summary>Each part of a backup with its snapshot.</summary>
     public static IEnumerable<(string Part, string Snapshot)> PartsOf(StackBackupManifest manifest) => manifest.Volumes
-        .Select(static volume => (Part: volume.Name, volume.Snapshot))
+        .Where(static volume => volume.CopyOf.Length == 0).Select(static volume => (Part: volume.Name, volume.Snapshot))
         .Append((Images, manifest.ImagesSnapshot)).Append((Topics, manifest.TopicsSnapshot)).Where(static part => part.Item2.Length > 0);
+
+    public static string PartOf(BackedUpVolume volume) => volume.CopyOf.Length > 0 ? volume.CopyOf : volume.Name;
 
     public static string PartFor(string nodeName, string path) => $"_directory-{HashOf($"{nodeName}:{path}")}";
 

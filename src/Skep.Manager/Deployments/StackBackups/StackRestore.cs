@@ -57,7 +57,8 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
             await (to.IsDirectory
                 ? RestoreDirectoryAsync(from, to, ct)
                 : RestoreAsync(
-                    from.Name, new() { Volume = to.Name, Snapshot = from.Snapshot, NodeId = to.NodeId, Replace = to.Replaces }, ct));
+                    StackRepository.PartOf(from),
+                    new() { Volume = to.Name, Snapshot = from.Snapshot, NodeId = to.NodeId, Replace = to.Replaces }, ct));
         }
 
         // An image without a tag may have been collected meanwhile.
@@ -100,7 +101,7 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
         {
             // Without an operation, it ends no other session.
             using IVolumeSession node = await parts.Open(to.NodeId, new() { Volume = from.Name }, ct);
-            await node.RunAsync(await _repository.StepAsync(from.Name, StepAction.List), ct);
+            await node.RunAsync(await _repository.StepAsync(StackRepository.PartOf(from), StepAction.List), ct);
         }
     }
 

@@ -19,6 +19,9 @@ internal sealed record DeploymentKeeping(ByteString? Compressed = null, bool Has
     {
         StackSpec stack = request.Stack.Clone();
         stack.Locations.Clear();
+
+        // Generated values belong to the data, which is not rolled back.
+        stack.Values.ToList().ForEach(static value => value.Value = "");
         foreach ((StackService declared, ResolvedService service) in stack.Services.Zip(resolved))
         {
             if (declared.Spec?.Task?.Container is { } container)

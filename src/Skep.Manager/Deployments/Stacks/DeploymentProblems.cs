@@ -20,12 +20,17 @@ internal static class DeploymentProblems
         let text = new ProblemText(
             stack.Name,
             stack.State == "stuck" ? "Its deployment is stuck" : "Its latest deployment has failed",
-            $"See swarmctl stack why {stack.Name}, and deploy the stack again",
+            $"See swarmctl stack why {stack.Name}, and {store.Read(view => AdviseToRepeat(view, stack.Name))}",
             $"stacks/{Uri.EscapeDataString(stack.Name)}")
         {
             Detail = $"deployment {stack.State}: {stack.Message}",
         }
         select new Problem("deployment", stack.Name, ProblemSeverity.Warning, Delay, () => text);
+
+    // The user of a package has no compose file.
+    private static string AdviseToRepeat(IStoreView view, string stack) => SharedKinds.InstallationOf(view, stack)?.Package is null
+        ? "deploy the stack again"
+        : $"deploy the stack again: swarmctl catalog upgrade {stack}";
 
     // Its services have recovered, or a person has changed them. After an automatic rollback, the file is still not deployed.
     private static bool IsRepaired(StoredDeployment? deployment, ClusterDigest digest)

@@ -54,7 +54,7 @@ internal static class DeploymentWriter
         }
         writes.Enqueue((KeptDeployments.MaxBytes, tx => KeptDeployments.Set(tx, deployment, planned.Keeping.Compressed)));
         int recordBytes = deployment.CalculateSize() + planned.Access.After.CalculateSize() + (planned.Directories?.CalculateSize() ?? 0);
-        writes.Enqueue((recordBytes + DeploymentHistory.MaxBytes, Commit));
+        writes.Enqueue((recordBytes + planned.Installation.SizeBytes + DeploymentHistory.MaxBytes, Commit));
         for (bool isFirst = true; writes.Count > 0; isFirst = false)
         {
             await store.UpdateAsync(tx =>
@@ -69,7 +69,7 @@ internal static class DeploymentWriter
                 {
                     writes.Dequeue().Write(tx);
                 }
-                while (writes.TryPeek(out (int Bytes, Action<WriteTransaction>) next) && tx.ChangeCount < ClusterStore.MaxChanges - 7
+                while (writes.TryPeek(out (int Bytes, Action<WriteTransaction>) next) && tx.ChangeCount < ClusterStore.MaxChanges - 8
                     && tx.SizeBytes + next.Bytes + OverheadBytes <= MaxBatchBytes);
             });
         }
@@ -87,6 +87,7 @@ internal static class DeploymentWriter
                 throw Changed("the stack's volumes or grants have changed");
             }
             planned.Backups.Write(tx);
+            planned.Installation.Write(tx);
             StoredDeployments.Drafts.Remove(tx, deployment.Id);
             DeploymentHistory.Add(tx, planned);
             StoredDeployments.Put(tx, deployment);

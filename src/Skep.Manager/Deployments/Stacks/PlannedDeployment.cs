@@ -18,6 +18,8 @@ internal sealed record PlannedDeployment(
 
     public required BackupPlan Backups { get; init; }
 
+    public required InstallationPlan Installation { get; init; }
+
     /// <inheritdoc cref="StackPlacement.Choose"/>
     public required Func<List<ServiceSpec>, string?> ChooseNode { get; init; }
 

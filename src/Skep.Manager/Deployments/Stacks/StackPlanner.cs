@@ -5,6 +5,7 @@ using Skep.Api;
 using Skep.Manager.Images;
 using Skep.Manager.Pins;
 using Skep.Manager.Scheduling;
+using Skep.Manager.Volumes;
 using Skep.Manager.Why;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -60,8 +61,14 @@ internal sealed class StackPlanner
         (_placement, _aliases) = (new(store, cluster, _scope, _run.Found), new(_objects, _scope));
         var access = AccessPlan.Apply(store, request, _objects, _run.Found);
 
+        StackSource? source = request.RollbackTo > 0 ? FindKept(request.RollbackTo)?.Source : request.Source;
+        InstallationPlan installation =
+            store.Read(view => new InstallationPlan(view, request.Stack, source, access.After.Owner, isRestore: restored is not null));
+
         // Admission repeats the pin, and reports its errors.
-        _stack = new(request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())), _placement.Choose);
+        _stack = new(
+            request, _objects, (spec, stored) => store.Read(view => ImagePins.Pin(view, spec, stored, new())), _placement.Choose,
+            installation.Values);
         _inherited = new(_stack, _scope, new(() => _run.Found.Value.OfCompose(all.List<Node>())));
         _manual = new(previous, () => FindKept(previous!.Number), _objects);
         BackupPlan backups = store.Read(view => new BackupPlan(view, request, access.After, isRestore: restored is not null, cluster.Now));
@@ -81,16 +88,19 @@ internal sealed class StackPlanner
             Fingerprint = _stack.Fingerprint,
             Owner = access.After.Covers(request.AnyLabel) ? access.After.Owner : "",
             RoleLabels = { request.AnyLabel },
-            Errors = { access.Errors.All.Take(PlanLimits.MaxProblems), backups.Errors.All },
-            Warnings = { new[] { backups.Warning }.OfType<string>().Select(static text => new SpecProblem { Message = text }) },
+            Errors = { access.Errors.All.Take(PlanLimits.MaxProblems), backups.Errors.All, installation.Errors.All },
+            Warnings = { installation.Warnings.Append(backups.Warning).OfType<string>().Select(WarningOf) },
         };
         _result = new(plan, deployment, previous, [], [])
         {
             RollbackOf = request.RollbackTo,
             Access = access,
             Backups = backups,
+            Installation = installation,
             ChooseNode = _placement.Choose,
         };
+
+        static SpecProblem WarningOf(string text) => new() { Message = text };
     }
 
     /// <param name="request">A request that has passed <see cref="StackLimits.Check"/>.</param>
@@ -103,42 +113,18 @@ internal sealed class StackPlanner
         CancellationToken ct)
     {
         var planner = new StackPlanner(store, fleet, cluster, request, restored, ct);
-        planner.CheckRequest();
+        var checks = new RequestChecks(store, cluster, request, planner._objects, planner._stack, planner._result);
+        checks.CheckRequest();
         planner.PlanObjects();
         planner.PlanServices();
         planner.PlanRemovals();
         planner.PlanNodes();
-        planner.CheckRollback();
+        checks.CheckRollback();
         planner.PlanKeeping();
         return planner._result;
     }
 
     private KeptDeployment? FindKept(ulong number) => _store.Read(view => KeptDeployments.Find(view, _objects.Stack, number));
-
-    private void CheckRollback()
-    {
-        if (_request.RollbackTo == 0)
-        {
-            return;
-        }
-        var errors = new SpecErrors();
-        errors.AddIf(
-            _result.Directories is not null,
-            "directories",
-            $"the data of a project directory has moved since deployment {_request.RollbackTo}, and a rollback would use the outdated "
-            + "place: get its files with swarmctl stack export, and deploy those");
-
-        // The earlier version of a service must not start in the middle of a migration.
-        foreach (Service job in _objects.Members.OfType<Service>().Where(s => IsRunningJob(s) && _scope.Allows(s.Spec.Annotations)))
-        {
-            string name = StackObjects.NameOf(job);
-            errors.Add("services", $"the job {name} has not ended: wait for it, or end it with swarmctl service rm {name}");
-        }
-        _result.Plan.Errors.Add(errors.All);
-
-        bool IsRunningJob(Service service) => service.Spec.IsJob() && SkepLabels.Of(service)[SkepLabels.Run] is null
-            && StepProgress.Of(service, DateTimeOffset.MinValue, _cluster) is { IsReady: false, Failure: null };
-    }
 
     private void PlanKeeping()
     {
@@ -179,65 +165,6 @@ internal sealed class StackPlanner
             return directories.Record();
         });
         _result.Plan.Errors.Add(errors.All);
-    }
-
-    private void CheckRequest()
-    {
-        var errors = new SpecErrors();
-        if (StackLimits.WhyInvalidName(_request.Stack.Name) is { } invalid)
-        {
-            errors.Add("name", invalid);
-        }
-        errors.AddIf(
-            _request.Timeout is { Seconds: < 1 or > 7 * 24 * 3600 } or { Nanos: < 0 or > 999_999_999 },
-            "timeout",
-            "invalid timeout: expected 1 second to 7 days");
-        errors.AddIf(
-            _stack.Services.Count == 0,
-            "services",
-            "the stack has no services: add one or activate a profile, or remove the stack with swarmctl stack rm");
-        if (_stack.Services.Any(static s => FixedAddresses.Of(s.Spec).Any())
-            && _store.Read(static view => FinalizedRelease.WhyNot(view, Feature.FixedAddresses, "a fixed address")) is { } why)
-        {
-            errors.Add("services", why);
-        }
-        CheckOwnership(errors);
-        WarnAboutEarlierServices();
-        _result.Plan.Errors.Add(errors.All);
-    }
-
-    // Anyone can put a service into a stack whose name is free. Only a role for all its services gets past that.
-    private void WarnAboutEarlierServices()
-    {
-        List<string> names =
-            [.. _stack.UndeclaredServices.Where(s => _scope.Allows(s.Spec.Annotations)).Select(StackObjects.NameOf)];
-        if (_result.Previous is null && !_request.Prune && names.Count > 0)
-        {
-            _result.Plan.Warnings.Add(new SpecProblem { Message = DeploymentText.HasEarlierServices(_objects.Stack, names) });
-        }
-    }
-
-    // Authorization has checked the name too, but another team's first deployment may have been committed since.
-    private void CheckOwnership(SpecErrors errors)
-    {
-        if (!StackOwnership.Admits(_result.Access.Before, _objects.Members, _result.Previous, _request.AnyLabel))
-        {
-            errors.Add("name", StackOwnership.RefusalFor(_objects.Stack), StatusCode.PermissionDenied);
-            return;
-        }
-        if (_result.Previous is not { State: Deployment.Types.State.Running } running)
-        {
-            return;
-        }
-        if (StackOwnership.MayInterrupt(running, _objects.Members, _request.AnyLabel))
-        {
-            _result.Plan.Warnings.Add(
-                new SpecProblem { Message = $"deployment {running.Number} is in progress, and this one replaces it" });
-        }
-        else
-        {
-            errors.Add("name", DeploymentText.BlockedByOthers(_objects.Stack), StatusCode.PermissionDenied);
-        }
     }
 
     // Returns whether the name is the stack's to use.
@@ -334,6 +261,7 @@ internal sealed class StackPlanner
             }
             List<string> dataWarnings = _inherited.Check(service, graph.Errors[index]);
             _placement.Check(service, requiredNodes, graph.Errors[index]);
+            CheckMembers(service, graph.Errors[index]);
             SpecPlan plan = PlanService(service, action, graph.Errors[index], isLast: index == graph.Order[^1]);
             plan.Warnings.Add(_aliases.WarningsFor(service).Take(PlanLimits.MaxProblems));
             plan.Warnings.Add(dataWarnings.Select(static text => new SpecProblem { Field = "task.container.mounts", Message = text }));
@@ -372,6 +300,15 @@ internal sealed class StackPlanner
             .Where(l => l.Key.Length + l.Value.Length <= MaxLabelChars
                 && valid.TrueForAll(s => s.Spec.Annotations.Labels.GetValueOrDefault(l.Key) == l.Value))
             .Take(MaxLabels).ToDictionary());
+    }
+
+    // A restore replaces the data, so it does not matter which copy was the latest.
+    private void CheckMembers(ResolvedService service, SpecErrors errors)
+    {
+        if (_restored is null && _store.Read(view => MemberRules.WhyNot(view, service.Spec, service.Stored)) is { } why)
+        {
+            errors.Add(MemberRules.Field, why, StatusCode.FailedPrecondition);
+        }
     }
 
     // The predecessor runs until nothing else keeps its successor from starting.

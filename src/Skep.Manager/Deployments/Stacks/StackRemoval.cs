@@ -76,7 +76,7 @@ internal static class StackRemoval
             .. leaving,
         ];
         List<(string Name, string? OtherUser)> volumes = store.Read(view =>
-            StackVolumes.Declared(request.Name, services).Select(name => (name, StackVolumes.OtherUser(view, name, services))).ToList());
+            StackVolumes.Declared(view, request.Name, services).ConvertAll(name => (name, StackVolumes.OtherUser(view, name, services))));
         return new()
         {
             Removed =

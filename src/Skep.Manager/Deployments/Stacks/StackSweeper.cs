@@ -26,6 +26,7 @@ internal sealed class StackSweeper(ClusterStore store, SemaphoreSlim gate, TimeP
     private DateTimeOffset _lastRun = DateTimeOffset.MinValue;
     private DateTimeOffset? _due;
     private bool _hasRetiredFiles;
+    private bool _awaitsVolumes;
 
     public override DateTimeOffset? NextWake => _due < _lastRun + MinInterval ? _lastRun + MinInterval : _due;
 
@@ -55,6 +56,7 @@ internal sealed class StackSweeper(ClusterStore store, SemaphoreSlim gate, TimeP
             await DeploymentHistory.SweepAsync(store, ct);
             await KeptDeployments.SweepAsync(store, ct);
             await StoredAccess.SweepAsync(store, ct);
+            _awaitsVolumes = await Installations.SweepAsync(store, ct);
         }
         finally
         {
@@ -77,10 +79,14 @@ internal sealed class StackSweeper(ClusterStore store, SemaphoreSlim gate, TimeP
         await store.BatchAsync(unneeded, StoredDeployments.Specs.Remove, ct);
     }
 
+    private static bool IsAboutVolumes(Resource resource, StoreChange change) => StoredVolumes.Inventories.KeyOf(resource) is not null
+        || (change.Kind == StoreChangeKind.Remove && StoredVolumes.Kind.KeyOf(resource) is not null);
+
     private bool MayFreeSomething(StoreChange change) => change.Object switch
     {
         SwarmTask task => _awaitedTasks.Contains(task.Id),
         Node => _awaitedTasks.Count > 0,
+        Resource resource when _awaitsVolumes && IsAboutVolumes(resource, change) => true,
         Resource resource => resource.Kind.StartsWith("skep.deployment", StringComparison.Ordinal)
             || SharedKinds.StackAccess.KeyOf(resource) is not null
             || StoredDeployments.LeavingNetworks.Read(resource) is not null

@@ -20,11 +20,19 @@ internal static class StackVolumes
     // A step's transaction can take this many further changes.
     private const int MaxForgotten = 8;
 
-    /// <summary>The names of the volumes that have the stack's label, as the services mount them.</summary>
-    public static IEnumerable<string> Declared(string stack, IEnumerable<Service> services) => services
-        .SelectMany(static s => MountsOf(s.Spec))
-        .Where(m => m.VolumeOptions?.Labels.GetValueOrDefault(StackLabels.Namespace) == stack)
-        .Select(static m => m.Source).Distinct().Order(StringComparer.Ordinal);
+    /// <summary>The names of the volumes that have the stack's label. Of those with a name for each slot, all that exist.</summary>
+    public static List<string> Declared(IStoreView view, string stack, IEnumerable<Service> services)
+    {
+        IEnumerable<string> names =
+            from service in services
+            from mount in MountsOf(service.Spec)
+            where mount.VolumeOptions?.Labels.GetValueOrDefault(StackLabels.Namespace) == stack
+            let recorded = NamedVolumes.NamesInAllSlots(mount, service.Spec.Annotations)
+                .Where(name => StoredVolumes.Find(view, name) is not null)
+            from name in recorded.DefaultIfEmpty(mount.Source)
+            select name;
+        return [.. names.Distinct().Order(StringComparer.Ordinal)];
+    }
 
     /// <summary>Where these volumes are. A role for a label shows only those that the stack owns, and its own services.</summary>
     public static List<LocalVolume> Show(ClusterStore store, List<string> volumes, LabelScope scope, StackAccess stack)

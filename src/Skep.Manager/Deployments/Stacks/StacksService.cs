@@ -77,13 +77,14 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         var explainer = new ServiceExplainer(cluster);
         StackAccess access = store.Read(view => SharedKinds.AccessOf(view, request.Name));
         bool isOfCaller = access.Covers(request.AnyLabel);
-        List<string> volumes = [.. StackVolumes.Declared(request.Name, services.Select(static s => s.Service))];
+        List<string> volumes = store.Read(view => StackVolumes.Declared(view, request.Name, services.Select(static s => s.Service)));
         return Task.FromResult(new GetStackResponse
         {
             Services = { services.OrderBy(static s => s.Name, StringComparer.Ordinal).Select(s => ServiceList.Row(s, explainer)) },
             Deployment = deployment is null ? null : DeploymentText.Of(deployment, step => StepProgress.Of(step, cluster)),
             Summary = RowOf(request.Name, services, deployment, RestoreStates()),
             WhyBlocked = (isOfCaller ? store.Read(view => IncompleteRestores.WhyBlocked(view, request.Name)) : null) ?? "",
+            Package = isOfCaller ? PackageOf(access) : null,
             Volumes = { volumes },
             LocalVolumes = { request.WithVolumes && isOfCaller ? StackVolumes.Show(store, volumes, scope, access) : [] },
             Pending = { new StopOrder(services.ConvertAll(static s => s.Service), deployment, cluster).Describe() },
@@ -163,14 +164,16 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         return Task.FromResult(stack.Covers(request.AnyLabel) ? stack : new() { Name = request.Name });
     }
 
-    public override Task<StackAccess> Grant(GrantStackRequest request, ServerCallContext context) => ChangeAsync(
-        async () =>
-        {
-            StackAccess changed = null!;
-            await store.UpdateAsync(tx => changed = StoredAccess.Grant(tx, request));
-            return changed;
-        },
-        context.CancellationToken);
+    public override Task<StackAccess> Grant(GrantStackRequest request, ServerCallContext context) =>
+        ChangeAccessAsync(tx => StoredAccess.Grant(tx, request), context.CancellationToken);
+
+    public override Task<StackAccess> Share(ShareStackRequest request, ServerCallContext context) =>
+        ChangeAccessAsync(tx => StoredAccess.Share(tx, request), context.CancellationToken);
+
+    public override Task<StackValues> GetValues(GetStackValuesRequest request, ServerCallContext context) =>
+        store.Read(view => Installations.Find(view, request.Name)) is { Values.Count: > 0 } installed
+            ? Task.FromResult(new StackValues { Values = { installed.Values } })
+            : throw Refusal.NotFound($"stack {UserText.Short(request.Name)} has no generated values");
 
     internal static RpcException NotFound(string stack) => Refusal.NotFound($"stack {UserText.Short(stack)} not found");
 
@@ -199,11 +202,12 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
 
     internal StackSweeper NewSweeper() => new(store, _gate, time, logger);
 
-    private static StackRow RowOf(string name, List<ServiceDigest> services, StoredDeployment? deployment, Restores restores) => new()
+    private StackRow RowOf(string name, List<ServiceDigest> services, StoredDeployment? deployment, Restores restores) => new()
     {
         Name = name,
         HasFailedRestore = restores.Failed.Contains(name),
         IsBeingRestored = restores.Running.Contains(name),
+        Package = PackageOf(store.Read(view => SharedKinds.AccessOf(view, name))) is { } package ? $"{package.Name} {package.Version}" : "",
         Services = (uint)services.Count,
         ReadyServices = (uint)services.Count(static s => s.HasConverged),
         FailingServices = (uint)services.Count(static s => s.IsFailing),
@@ -216,11 +220,33 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         .Where(static image => image.Name.Length > 0 && ClusterImage.Is(image.Image)).DistinctBy(static image => image.Name)
         .ToDictionary(static image => image.Name, static image => image.Image!);
 
+    // The record may be left from another owner of the name.
+    private StackPackage? PackageOf(StackAccess stack)
+    {
+        StoredInstallation? installed = store.Read(view => SharedKinds.InstallationOf(view, stack.Name));
+        StackPackage? package = installed?.Owner == stack.Owner ? installed.Package : null;
+        package?.Inputs.Clear();
+        return package;
+    }
+
+    private Dictionary<string, string> ValuesOf(StackSpec stack) =>
+        SecretValues.Known(stack, store.Read(view => SharedKinds.InstallationOf(view, stack.Name)));
+
+    private Task<StackAccess> ChangeAccessAsync(Func<WriteTransaction, StackAccess> change, CancellationToken ct) => ChangeAsync(
+        async () =>
+        {
+            StackAccess changed = null!;
+            await store.UpdateAsync(tx => changed = change(tx));
+            return changed;
+        },
+        ct);
+
     private Restores RestoreStates() =>
         store.Read(static view => new Restores(IncompleteRestores.Down(view), IncompleteRestores.Running(view)));
 
     private IEnumerable<string> ChangedJobsOf(StackSpec stack) =>
-        new ResolvedStack(new() { Stack = stack }, new(stack.Name, StoredDeployments.Objects(store.CaptureLists()))).Services
+        new ResolvedStack(
+            new() { Stack = stack }, new(stack.Name, StoredDeployments.Objects(store.CaptureLists())), values: ValuesOf(stack)).Services
             .Where(static s => StackRollback.IsLeftAlone(s.Spec) && !Equals(s.Spec.Task?.Container, s.Stored?.Spec.Task?.Container))
             .Select(static s => s.Name);
 

@@ -135,7 +135,7 @@ internal sealed record StepProgress(string Text)
 
     // The service's own first reason would only say that it is being updated.
     private static Reason? CauseOf(Service service, ProgressView view, WhySnapshot cluster) =>
-        (view.Blocked ?? view.Slots.FirstOrDefault(static s => s.State is SlotState.Starting or SlotState.Restarting)) is { } slot
+        (view.Blocked ?? view.Slots.FirstOrDefault(static slot => slot.IsUnderWay)) is { } slot
             ? TaskExplainer.MainReason(new TaskExplainer(cluster).Explain(slot.Task))
             : new ServiceExplainer(cluster).FirstReason(service);
 

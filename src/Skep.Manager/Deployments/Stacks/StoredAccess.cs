@@ -43,6 +43,40 @@ internal static class StoredAccess
         }
         stack.Grants.Clear();
         stack.Grants.Add(grants);
+        Installations.ChangeOwner(tx, SharedKinds.AccessOf(tx, request.Name), stack.Owner);
+        SharedKinds.StackAccess.Put(tx, SharedKinds.KeyOfStack(request.Name), stack);
+        return stack;
+    }
+
+    /// <exception cref="RpcException">The request is invalid.</exception>
+    public static StackAccess Share(WriteTransaction tx, ShareStackRequest request)
+    {
+        if (FinalizedRelease.WhyNot(tx, Feature.Catalog, "sharing a stack") is { } unfinalized)
+        {
+            throw Refusal.Precondition(unfinalized);
+        }
+        if (request.Add.Count > 0 && StoredDeployments.Find(tx, request.Name) is null)
+        {
+            throw StacksService.NotFound(request.Name);
+        }
+        if (request.Add.FirstOrDefault(static label => label.Length > StackOwners.MaxLabelChars || label.Split('=', 2) is not [[_, ..], _])
+            is { } invalid)
+        {
+            throw Refusal.Invalid(
+                $"invalid team {UserText.Quote(UserText.Short(invalid))}: expected the label of its role, such as team=shop");
+        }
+        StackAccess stack = SharedKinds.AccessOf(tx, request.Name);
+        if (request.Remove.Except(stack.SharedWith).FirstOrDefault() is { } unknown)
+        {
+            throw Refusal.NotFound($"stack {UserText.Short(request.Name)} is not shared with {UserText.Short(unknown)}");
+        }
+        string[] teams = [.. stack.SharedWith.Except(request.Remove).Union(request.Add).Order(StringComparer.Ordinal)];
+        if (teams.Length > StackGrants.MaxPerStack)
+        {
+            throw Refusal.Invalid($"a stack can be shared with at most {StackGrants.MaxPerStack} teams");
+        }
+        stack.SharedWith.Clear();
+        stack.SharedWith.Add(teams);
         SharedKinds.StackAccess.Put(tx, SharedKinds.KeyOfStack(request.Name), stack);
         return stack;
     }

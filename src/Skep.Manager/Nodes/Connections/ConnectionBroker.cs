@@ -5,6 +5,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Api;
 using Skep.Manager.Loops;
+using Skep.Specs;
 using Skep.Store;
 using Skep.V1;
 
@@ -222,7 +223,7 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
             throw Refused(StatusCode.NotFound, $"task {taskId} not found");
         }
 
-        return task.Status?.State == (request.Exec is { Attach: true } ? TaskState.Starting : TaskState.Running)
+        return ConnectableTasks.Accepts(task, request)
             ? (task, node)
             : throw Refused(
                 StatusCode.FailedPrecondition,

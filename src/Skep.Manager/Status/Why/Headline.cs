@@ -35,9 +35,13 @@ internal static class Headline
     private static string Impaired(ServiceDigest service, SwarmTask task, WhySnapshot cluster)
     {
         string node = cluster.NodeOf(task) is { } found ? NodeNames.Of(found) : task.NodeId;
-        string cause = TaskErrors.IsEngineUnresponsive(task.Status.Err)
-            ? $"The container engine on {node} does not respond"
-            : $"Node {node} reports a problem with task {ObjectNames.ServiceAndSlot(task)}";
+        string cause = task.Status switch
+        {
+            var status when TaskErrors.IsEngineUnresponsive(status.Err) => $"The container engine on {node} does not respond",
+            var status when TaskErrors.IsFailingItsCheck(status) =>
+                $"The health check of task {ObjectNames.ServiceAndSlot(task)} on {node} is failing",
+            _ => $"Node {node} reports a problem with task {ObjectNames.ServiceAndSlot(task)}",
+        };
         return service.IsDown ? $"No task runs. {cause}" : cause;
     }
 

@@ -45,7 +45,8 @@ internal static class ServiceProblems
             return null;
         }
         (ProblemSeverity severity, TimeSpan? delay) = Judge(service, cluster);
-        return new(ProblemKinds.Service, service.Service.Id, severity, delay, () => Describe(service, cluster));
+        var problem = new Problem(ProblemKinds.Service, service.Service.Id, severity, delay, () => Describe(service, cluster));
+        return Redundancy.AddTo(problem, service, cluster);
     }
 
     private static (ProblemSeverity, TimeSpan?) Judge(ServiceDigest service, WhySnapshot cluster)
@@ -129,10 +130,18 @@ internal static class ServiceProblems
         string fix = reason is { Mend.Length: > 0 } ? reason.Mend : $"See swarmctl service why {service.Name}";
         if (FixFinder.ToLastHealthy(service.Service, cluster) is { } back)
         {
-            fix = $"{back.Title}: {back.Command}";
+            string retry = RunsDespitePause(service, cluster) && StackLabels.StackOf(service.Service.Spec.Annotations) is not null
+                ? "Its tasks run again, so if the change was not the cause, deploy its stack again. Otherwise: "
+                : "";
+            fix = $"{retry}{back.Title}: {back.Command}";
         }
         return Text(service.Service, Headline.Of(service, reason, cluster), fix);
     }
+
+    // As after the power failure of a node during the update.
+    private static bool RunsDespitePause(ServiceDigest service, WhySnapshot cluster) => service.State == RowState.Paused
+        && WantedTasks(service, cluster).All(task => task.IsHealthy(cluster.NodeOf(task)))
+        && WantedTasks(service, cluster).Any(task => !new DirtyCheck(service.Service).IsDirty(task, cluster.NodeOf(task)));
 
     private static ProblemText Text(Service service, string summary, string fix) =>
         new(service.Spec.Annotations.Name, summary, fix, $"services/{service.Id}");

@@ -42,6 +42,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             explanation.Since = node?.Meta?.UpdatedAt ?? explanation.Since;
         }
         explanation.Reasons.Add(Reasons(task, node, service));
+        Redundancy.CorrectAdvice(explanation, task, cluster);
         return explanation;
     }
 
@@ -51,8 +52,8 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         : task.HasEnded();
 
     /// <summary>
-    /// Whether the node reports a problem with a task that has not ended: its engine does not respond, a port cannot be opened, or its
-    /// container differs from its spec.
+    /// Whether the node reports a problem with a task that has not ended: its engine does not respond, a port cannot be opened, its
+    /// health check is failing, or its container differs from its spec.
     /// </summary>
     public static bool IsImpaired(SwarmTask task) =>
         task.IsWanted() && task.Status is { State: TaskState.Starting or TaskState.Running, Err.Length: > 0 };
@@ -195,7 +196,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
 
     // A drain would not help against a conflict with Skep's own port, because other nodes reserve the same one.
     private static bool HasOwnAdvice(string error) =>
-        OwnPortConflict.IsIn(error) || TaskReplacement.IsAdvisedIn(error) || error == TaskErrors.NotHealthyYet;
+        OwnPortConflict.IsIn(error) || TaskReplacement.IsAdvisedIn(error) || error is TaskErrors.NotHealthyYet or TaskErrors.CheckFailing;
 
     private static Reason GivenUp(SwarmTask task)
     {

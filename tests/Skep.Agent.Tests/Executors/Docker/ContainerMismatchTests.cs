@@ -140,8 +140,8 @@ public sealed class ContainerMismatchTests
         using var watching = new CancellationTokenSource();
         Task end = controller.WaitAsync(watching.Token);
 
-        string report = await node.Mismatch.Task.WaitAsync(Within());
-        Assert.EndsWith("does not have it. Replace the task: swarmctl service update web --force", report);
+        await Poll.UntilAsync(() => node.Problem is not null);
+        Assert.EndsWith("does not have it. Replace the task: swarmctl service update web --force", node.Problem);
         await watching.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => end);
         Assert.Equal("start", engine.Asked[^1]);

@@ -2,6 +2,8 @@ using System.Text.Json;
 using Docker.Swarmkit.V1;
 using Skep.Agent.Executors;
 using Skep.Agent.Executors.Docker;
+using Skep.Api;
+using Skep.Specs.Labels;
 using static Skep.Agent.Tests.Executors.Docker.DockerRun;
 
 namespace Skep.Agent.Tests.Executors.Docker;
@@ -161,6 +163,31 @@ public sealed class DockerControllerTests(EngineFixture fixture)
         Assert.Equal("unhealthy container", failed.Message);
         JsonElement state = (await run.Engine.GetAsync($"/containers/web.1.{task.Id}/json")).GetProperty("State");
         Assert.False(state.GetProperty("Running").GetBoolean());
+        Assert.Equal(TaskErrors.CheckFailing, run.Files.Problem); // for the time that the stop takes
+    }
+
+    [Fact]
+    public async Task A_task_with_replicated_volumes_reports_a_failing_check_while_it_has_retries_left()
+    {
+        await using DockerRun run = await NewRunAsync();
+        SwarmTask task = Shell("sleep 1000", Healthy("test ! -e /sick"));
+        task.Spec.Container.Healthcheck.Retries = 10_000;
+        task.ServiceAnnotations.Labels["skep.replicated"] = "true";
+        task.SpecVersion = SkepLabels.SpecVersionOf(new() { Annotations = task.ServiceAnnotations }, null, 0, SkepLabels.Level);
+        IController controller = run.Controller(task);
+        await controller.PrepareAsync(Within());
+        await controller.StartAsync(Within());
+        string sick = $"/proc/{(await controller.GetContainerStatusAsync(Within()))!.Pid}/root/sick";
+        using var watching = new CancellationTokenSource();
+        Task end = controller.WaitAsync(watching.Token);
+
+        await File.WriteAllTextAsync(sick, "", Within());
+        await Poll.UntilAsync("the failure is reported", () => run.Files.Problem == TaskErrors.CheckFailing);
+        File.Delete(sick);
+        await Poll.UntilAsync("the recovery is reported", () => run.Files.Problem == "");
+
+        await watching.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => end);
     }
 
     [Fact]

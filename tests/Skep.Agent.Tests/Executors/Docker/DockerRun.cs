@@ -137,16 +137,18 @@ internal sealed class DockerRun : IAsyncDisposable
     /// <summary>Secrets and configs by id.</summary>
     public sealed class Given : ITaskDependencies
     {
+        private string? _problem;
+
         public Dictionary<string, string> ById { get; } = [];
 
         public ITaskNetwork? Network { get; set; }
 
-        /// <summary>The first report about a running container.</summary>
-        public TaskCompletionSource<string> Mismatch { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        /// <summary>The last report about a running container; null before the first.</summary>
+        public string? Problem => Volatile.Read(ref _problem);
 
-        public Task ReportMismatchAsync(string mismatch)
+        public Task ReportProblemAsync(string problem)
         {
-            Mismatch.TrySetResult(mismatch);
+            Volatile.Write(ref _problem, problem);
             return Task.CompletedTask;
         }
 

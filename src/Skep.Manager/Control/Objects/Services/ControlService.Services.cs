@@ -61,7 +61,7 @@ public sealed partial class ControlService
         var errors = new SpecErrors();
         errors.CheckKnown(request.Rollback, "", "UpdateServiceRequest: rollback");
         errors.ThrowFirst();
-        Service service = await AdmitServiceAsync(request.Spec, a => a.UpdateService(request), context);
+        Service service = await AdmitServiceAsync(request.Spec, a => a.UpdateServiceDirectly(request), context);
         bool isRollback = request.Rollback == UpdateServiceRequest.Types.Rollback.Previous;
         LogChange("service", service.Spec.Annotations.Name, service.Id, isRollback ? "rolled back" : "updated");
         return new UpdateServiceResponse { Service = service };

@@ -37,7 +37,10 @@ internal static class StatusChanges
             ? UncertainExits.Judge(task, status, node, from.ConnectedAt, now)
             : status.Clone();
         changed.Status.AppliedBy = appliedBy;
-        changed.Status.AppliedAt = Timestamp.FromDateTimeOffset(now);
+
+        // A problem that comes or goes does not change since when the task runs.
+        bool changesOnlyError = current.State == TaskState.Running && status.State == TaskState.Running && current.Err != status.Err;
+        changed.Status.AppliedAt = (changesOnlyError ? current.AppliedAt : null) ?? Timestamp.FromDateTimeOffset(now);
         tx.Update(changed);
         return true;
     }

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Specs;
 
 namespace Skep.Manager.Orchestration;
@@ -14,6 +15,10 @@ internal static class TaskFacts
 
     /// <summary>Whether the task has ended, by itself or because it was stopped.</summary>
     public static bool HasEnded(this SwarmTask task) => task.Observed() > TaskState.Running;
+
+    /// <summary>Whether the task should run and does, on a node that is not down, and its health check is not known to fail.</summary>
+    public static bool IsHealthy(this SwarmTask task, Node? node) =>
+        task.IsWanted() && !IsUnreachable(node) && TaskErrors.IsAlive(task.Status) && !TaskErrors.IsFailingItsCheck(task.Status);
 
     /// <summary>When the task was created.</summary>
     public static DateTimeOffset CreatedAt(this SwarmTask task) => TaskTimes.CreatedAt(task);

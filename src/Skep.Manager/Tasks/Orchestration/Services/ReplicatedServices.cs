@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration.Updates;
+using Skep.Specs.Labels;
 using Skep.V1;
 
 namespace Skep.Manager.Orchestration;
@@ -59,6 +60,11 @@ internal static class ReplicatedServices
     /// </summary>
     public static List<Slot> InOrderOfKeeping(ServicePlan plan, IEnumerable<Slot> slots)
     {
+        // After a stop, a service starts with its first slots, so those must have the latest data.
+        if (SkepLabels.Of(plan.Service).HasReplicatedVolumes)
+        {
+            return [.. slots.OrderBy(static slot => slot.Key.Slot)];
+        }
         var copies = new Dictionary<string, int>(StringComparer.Ordinal);
         var ranked = new List<(Slot Slot, bool Runs, int Copy)>();
         foreach (Slot slot in slots.OrderBy(s => !Runs(plan, s)).ThenBy(static s => s.Key.Slot))

@@ -31,8 +31,8 @@ internal sealed record RouterFacts(Node Node, bool IsAllowed, RouterReport? Repo
     /// <summary>What is wrong with it, and the fix; null if nothing is.</summary>
     public string? Problem => this switch
     {
-        { IsAllowed: false } => $"it is a worker that is not allowed to route: run swarmctl node update {Name} --allow-router",
         { Report: null } when TaskFacts.IsUnreachable(Node) => "its node is down: start it, or remove the node",
+        { IsAllowed: false } => $"it is a worker that is not allowed to route: run swarmctl node update {Name} --allow-router",
         { Report: null } => "it is not connected to the leader; if it runs, it serves its last known routes: check its log",
         { MustEncrypt: true } when !Node.Supports(Feature.TrafficEncryption) =>
             "it gets no routes, because traffic is encrypted and its release cannot do that: run swarmctl cluster upgrade",

@@ -1,0 +1,36 @@
+using System.Globalization;
+using Docker.DotNet.Models;
+using Docker.Swarmkit.V1;
+using Skep.Specs;
+using Skep.Specs.Labels;
+
+namespace Skep.Agent.Executors.Docker;
+
+/// <summary>Decides what the results of a container's health check mean for its task.</summary>
+internal sealed class ContainerHealth(SwarmTask task, EngineServices services)
+{
+    // An engine sends no event for a failed check while retries are left.
+    private static readonly TimeSpan MemberPollInterval = TimeSpan.FromSeconds(3);
+
+    /// <summary>How often the container must be inspected; null if the engine's events are enough.</summary>
+    public TimeSpan? PollInterval => IsMember ? MemberPollInterval : null;
+
+    private bool IsMember => SkepLabels.Of(task).HasReplicatedVolumes;
+
+    public static bool HasCheck(ContainerInspectResponse container) =>
+        container.Config?.Healthcheck?.Test is { Count: > 0 } test && test[0] != "NONE";
+
+    public bool IsInStartPeriod(ContainerInspectResponse container) => ComposeDefaults.HasStartPeriod(task)
+        && services.Options.Time.GetUtcNow() - DateTimeOffset.Parse(container.State!.StartedAt, CultureInfo.InvariantCulture)
+            < ComposeDefaults.StartPeriod;
+
+    /// <summary>Whether it is a member whose data may be outdated. It keeps running, because its retries outlast a failover.</summary>
+    public bool IsFailingMember(ContainerInspectResponse? container) => IsMember && container?.State?.Health?.FailingStreak > 0;
+
+    /// <summary>Whether a running container has used up its retries, now or before <see cref="MarkUnhealthy"/>.</summary>
+    public bool IsUnhealthy(ContainerInspectResponse container) =>
+        container.State!.Health is { } health && (health.Status == "unhealthy" || services.UnhealthyMarks.Of(task.Id) is not null);
+
+    /// <summary>A withdrawal is permanent, so the task must end even if it recovers before its stop signal.</summary>
+    public void MarkUnhealthy() => services.UnhealthyMarks.Set(task.Id, services.Options.Time.GetUtcNow());
+}

@@ -1,0 +1,247 @@
+using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.Logging.Abstractions;
+using Skep.Api;
+using Skep.Manager.Dispatch.Writing;
+using Skep.Manager.Orchestration;
+using Skep.Manager.Problems;
+using Skep.Manager.StackBackups;
+using Skep.Manager.Tests.Orchestration;
+using Skep.Manager.Volumes;
+using Skep.Manager.Why;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.V1;
+
+namespace Skep.Manager.Tests.Volumes;
+
+/// <summary>Three members on three nodes, the empty node n4, and a stock Docker Engine.</summary>
+public sealed class Volumes_that_an_application_replicates : VolumeCluster
+{
+    private readonly ReplicatedVolumes _releaser;
+    private readonly string[] _nodes;
+
+    public Volumes_that_an_application_replicates()
+    {
+        _releaser = new(Cluster.Store, Cluster.Time, NullLogger.Instance);
+        Cluster.Write(static tx => tx.Create(LittleManager.NewNode("stock-engine")));
+        Array.ForEach(["n1", "n2", "n3"], node => Cluster.Change(node, MakeCurrent));
+        Create(source: "data-{{.Task.Slot}}", replicas: 3, change: static spec =>
+        {
+            spec.Annotations.Labels["skep.replicated"] = "true";
+            spec.Task.Placement = new() { MaxReplicas = 1 };
+        });
+        Cluster.RunUntilRunning(3, Db);
+        _nodes = [.. Cluster.Running(Db).OrderBy(static task => task.Slot).Select(static task => task.NodeId)];
+        Cluster.Write(static tx => tx.Create(LittleManager.NewNode("n4")));
+        Cluster.Change("n4", MakeCurrent);
+    }
+
+    [Fact]
+    public async Task Start_empty_elsewhere_only_once_their_node_is_removed()
+    {
+        Cluster.Set(_nodes[0], NodeStatus.Types.State.Down);
+        await RunAsync();
+        Assert.False(IsOnNewNode());
+
+        RemoveNode(_nodes[0]);
+        await RunAsync();
+
+        Assert.True(IsOnNewNode());
+        Assert.Equal(["n4 db"], await CopiesAsync("data-1"));
+    }
+
+    [Fact]
+    public async Task Do_not_start_on_a_node_that_would_report_no_failed_check()
+    {
+        RemoveNode("n4");
+        RemoveNode(_nodes[0]);
+        await RunAsync();
+
+        Assert.DoesNotContain(Cluster.Tasks(Db), static task => task.NodeId == "stock-engine");
+        Assert.Contains("skep.replicated", $"{await WhyAsync()}");
+    }
+
+    [Fact]
+    public async Task Wait_for_a_healthy_member()
+    {
+        Array.ForEach(_nodes, node => Cluster.Set(node, NodeStatus.Types.State.Down));
+        RemoveNode(_nodes[0]);
+        await RunAsync();
+        Assert.False(IsOnNewNode());
+
+        Cluster.Set(_nodes[1], NodeStatus.Types.State.Ready);
+        await RunAsync();
+
+        Assert.True(IsOnNewNode());
+    }
+
+    [Fact]
+    public async Task Stay_with_a_drained_node()
+    {
+        Cluster.Set(_nodes[0], NodeSpec.Types.Availability.Drain);
+        await RunAsync();
+
+        Assert.False(IsOnNewNode());
+    }
+
+    [Fact]
+    public async Task Are_not_given_up_without_the_label()
+    {
+        Cluster.Update(static spec => spec.Annotations.Labels.Remove("skep.replicated"), Db);
+        RemoveNode(_nodes[0]);
+        await RunAsync();
+
+        Assert.False(IsOnNewNode());
+    }
+
+    [Theory]
+    [InlineData(1, ProblemSeverity.Warning)]
+    [InlineData(2, ProblemSeverity.Critical)]
+    public async Task Are_a_problem_while_members_are_missing(int lost, ProblemSeverity severity)
+    {
+        Array.ForEach(_nodes[..lost], node => Cluster.Set(node, NodeStatus.Types.State.Down));
+        await RunAsync();
+
+        Problem problem = Assert.Single(FindProblems());
+
+        Assert.Equal(severity, problem.Severity);
+        Assert.StartsWith($"Its data lacks redundancy: {3 - lost} of 3 members are healthy.", problem.Describe().Summary);
+        Assert.Contains("swarmctl node rm --force n", problem.Describe().Fix);
+    }
+
+    [Fact]
+    public async Task Are_not_to_be_restored_while_another_member_is_healthy()
+    {
+        Cluster.Set(_nodes[0], NodeStatus.Types.State.Down);
+
+        Reason reason = await WhyAsync();
+
+        Assert.Contains($"swarmctl node rm --force {_nodes[0]}", reason.Mend);
+        Assert.DoesNotMatch("restore|release", $"{reason}");
+    }
+
+    [Fact]
+    public async Task Are_not_to_be_given_up_while_no_member_is_healthy()
+    {
+        Array.ForEach(_nodes, node => Cluster.Set(node, NodeStatus.Types.State.Down));
+        await RunAsync();
+
+        ProblemText text = Assert.Single(FindProblems()).Describe();
+
+        Assert.StartsWith("It is down: none of its 3 members is healthy.", text.Summary);
+        Assert.DoesNotMatch("node rm|release", text.Fix);
+    }
+
+    [Fact]
+    public async Task Are_backed_up_from_one_healthy_member()
+    {
+        Cluster.Set(_nodes[2], NodeStatus.Types.State.Down);
+        await RunAsync();
+
+        IGrouping<string, string> chosen = Assert.Single(Cluster.Store.Read(view => ReplicaBackups.Choose(view, [Cluster.Service(Db)])));
+
+        Assert.Equal("data-2", chosen.Key);
+        Assert.Equal(["data-1", "data-3"], chosen);
+    }
+
+    [Fact]
+    public void Lack_redundancy_from_the_first_failed_check_of_a_member_until_it_recovers()
+    {
+        Report(slot: 2, TaskErrors.CheckFailing);
+
+        ProblemText text = Assert.Single(FindProblems()).Describe();
+        Assert.StartsWith("Its data lacks redundancy: 2 of 3 members are healthy. The health check of task db.2 on ", text.Summary);
+        Assert.EndsWith("swarmctl service logs db", text.Fix);
+
+        Report(slot: 2, "");
+        Assert.Empty(FindProblems());
+    }
+
+    [Fact]
+    public async Task Are_neither_copied_nor_backed_up_from_a_member_whose_check_is_failing()
+    {
+        Report(slot: 3, TaskErrors.CheckFailing);
+        Assert.Equal("data-2", Assert.Single(Cluster.Store.Read(view => ReplicaBackups.Choose(view, [Cluster.Service(Db)]))).Key);
+
+        Report(slot: 2, TaskErrors.CheckFailing);
+        RemoveNode(_nodes[0]);
+        await RunAsync();
+
+        Assert.False(IsOnNewNode());
+    }
+
+    [Fact]
+    public void Fail_a_backup_whose_member_has_become_unhealthy_since_it_was_chosen()
+    {
+        Cluster.Update(static spec => spec.Annotations.Labels[StackLabels.Namespace] = "shop", Db);
+        Cluster.Run(30);
+        var manifest = new StackBackupManifest
+        {
+            Stack = new() { Name = "shop" },
+            Volumes = { new BackedUpVolume { Name = "data-3", Replicas = { new BackedUpVolume { Name = "data-1" } } } },
+        };
+        Assert.Null(Cluster.Store.Read(view => ReplicaBackups.FindUnhealthy(view, manifest)));
+
+        Report(slot: 3, TaskErrors.CheckFailing);
+
+        Assert.Equal("data-3", Cluster.Store.Read(view => ReplicaBackups.FindUnhealthy(view, manifest)));
+    }
+
+    [Fact]
+    public void Make_a_backup_wait_for_the_end_of_a_failover()
+    {
+        Cluster.Set(_nodes[0], NodeStatus.Types.State.Down);
+        Report(slot: 2, TaskErrors.CheckFailing);
+        Report(slot: 3, TaskErrors.CheckFailing);
+        Assert.True(Cluster.Store.Read(view => ReplicaBackups.IsFailingOver(view, Cluster.Service(Db))));
+
+        Report(slot: 2, "");
+
+        Assert.False(Cluster.Store.Read(view => ReplicaBackups.IsFailingOver(view, Cluster.Service(Db))));
+    }
+
+    [Fact]
+    public void Keep_the_time_of_their_start_through_a_failed_check()
+    {
+        Report(slot: 1, "");
+        DateTimeOffset start = Member(1).ReportedAt();
+        Cluster.Run(10);
+
+        Report(slot: 1, TaskErrors.CheckFailing);
+
+        Assert.Equal(start, Member(1).ReportedAt());
+    }
+
+    private static void MakeCurrent(Node node) => node.Description.Engine.Labels[LabelLevel.EngineLabel] = $"{SkepLabels.Level}";
+
+    private SwarmTask Member(ulong slot) => Cluster.Running(Db).Single(task => task.Slot == slot);
+
+    private void Report(ulong slot, string error)
+    {
+        SwarmTask task = Member(slot);
+        var status = new Docker.Swarmkit.V1.TaskStatus(task.Status) { Err = error, Timestamp = Cluster.Now.ToTimestamp() };
+        Cluster.Write(tx => StatusChanges.Observe(tx, task.Id, new(task.NodeId, Cluster.Now), status, "manager", Cluster.Now));
+    }
+
+    private List<Problem> FindProblems() =>
+        [.. ServiceProblems.Find(new WhyExplainer(Cluster.Store, Cluster.Waiting, new(), Cluster.Time).Digest)];
+
+    private bool IsOnNewNode() => Cluster.Tasks(Db).Exists(static task => task.NodeId == "n4");
+
+    private void RemoveNode(string id)
+    {
+        Cluster.Set(id, NodeStatus.Types.State.Down);
+        Cluster.Run(1);
+        Cluster.Write(tx => tx.Remove<Node>(id));
+    }
+
+    private async Task RunAsync()
+    {
+        for (int round = 0; round < 10; round++)
+        {
+            Cluster.Run(6);
+            await _releaser.StepAsync(TestContext.Current.CancellationToken);
+        }
+    }
+}

@@ -12,6 +12,9 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
     /// <summary>The text for the task's status.</summary>
     public string Status => Node is null ? $"no suitable node ({Summary})" : $"no suitable node ({Summary}: {NoSuitableNode.Of(Failure)})";
 
+    /// <summary>Whether the application has the volume's data in a healthy member too.</summary>
+    public bool HasHealthyReplica { get; init; }
+
     /// <summary>The filter that rejects <see cref="Node"/>.</summary>
     public FeasibilityFilters Failure { get; private init; }
 

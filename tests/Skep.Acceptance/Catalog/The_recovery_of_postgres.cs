@@ -63,7 +63,7 @@ public sealed class The_recovery_of_postgres(ITestOutputHelper output)
         SwarmTask primary = await FindPrimaryAsync(c);
         await VolumeDisk.FillAsync(c.Lan.NodeOf(primary));
 
-        await c.Lan.UntilPrintsAsync("lacks redundancy: 2 of 3 members are healthy", "cluster", "status");
+        await c.Lan.UntilPrintsAsync($"2 of 3 members are healthy. The disk of task db_member.{primary.Slot} on", "cluster", "status");
         await c.Lan.UntilAsync("another member takes writes", async () => (await FindPrimaryAsync(c)).Slot != primary.Slot);
         await c.QueryAsync("create table written_meanwhile ()");
         await VolumeDisk.FreeAsync(c.Lan.NodeOf(primary));

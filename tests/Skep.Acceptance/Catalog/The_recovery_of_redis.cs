@@ -44,6 +44,7 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
         await RestoreBackupOfUpgradeAsync(c);
         await FreezeSentinelOfPrimaryAsync(c);
         await FillDiskOfPrimaryAsync(c);
+        await FillDiskOfReplicaAsync(c);
         await CutOffPrimaryAsync(c);
         await TakeOverAfterPowerFailureAsync(c);
         await DeployExportAsync(c);
@@ -82,7 +83,7 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
     {
         LanNode primary = await WriteAsync(c, "before the full disk");
         await VolumeDisk.FillAsync(primary);
-        await c.Lan.UntilPrintsAsync($"2 of 3 members are healthy. The health check of task .* on {primary.Name}", "cluster", "status");
+        await c.Lan.UntilPrintsAsync($"2 of 3 members are healthy. The disk of task .* on {primary.Name} is full", "cluster", "status");
         Assert.Contains("volume is full", (await c.Skep.CtlAsync("service", "logs", "cache_member")).Errors);
 
         await c.InRedisAsync("redis.set('large', 'x' * 100000)");
@@ -92,6 +93,21 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
         await c.Skep.RunsAsync("cache_member", 3);
         await c.Lan.UntilAsync("both replicas are in sync", async () => (await c.InRedisAsync(CountReplicas)).Lines is ["2"]);
         Assert.Equal("before the full disk", await ReadAsync(c));
+    }
+
+    private static async Task FillDiskOfReplicaAsync(CatalogCluster c)
+    {
+        LanNode primary = await WriteAsync(c, "before the replica's full disk");
+        SwarmTask replica = (await c.Skep.RunningAsync("cache_member")).First(task => task.NodeId != primary.Id);
+        await VolumeDisk.FillAsync(c.Lan.NodeOf(replica));
+
+        await c.InRedisAsync("redis.set('large', 'y' * 100000)");
+
+        await c.Skep.RunsAsync("cache_member", 2, task => task.Id != replica.Id);
+        await c.Lan.UntilPrintsAsync("lacks redundancy: 2 of 3 members are healthy", "cluster", "status");
+        await VolumeDisk.FreeAsync(c.Lan.NodeOf(replica));
+        await c.Skep.RunsAsync("cache_member", 3);
+        await c.Lan.UntilAsync("both replicas are in sync", async () => (await c.InRedisAsync(CountReplicas)).Lines is ["2"]);
     }
 
     private static async Task CutOffPrimaryAsync(CatalogCluster c)

@@ -5,6 +5,7 @@ using Skep.Api;
 using Skep.Manager.Catalog;
 using Skep.Manager.Pins;
 using Skep.Manager.StackBackups;
+using Skep.Manager.Stacks;
 using Skep.Store;
 using Skep.V1;
 
@@ -150,6 +151,21 @@ public sealed class An_installed_package
         await _c.Stacks.Grant(new() { Name = Shop.Name, RevokeAll = true }, StackCluster.Call);
 
         Assert.Equal(2, _c.Store.Read(static view => new StackCapture(view, Shop.Name)).Spec.Values.Count);
+    }
+
+    [Fact]
+    public async Task Continues_a_failed_installation_with_an_upgrade_as_advised()
+    {
+        _c.Manager.FateOf = static _ => Orchestration.Fate.Rejected;
+        await PublishAsync("1.0.0");
+        _c.Start(await PrepareAsync());
+        Assert.Equal(Deployment.Types.State.Failed, _c.Finish().State);
+        Assert.EndsWith("swarmctl catalog upgrade shop", Assert.Single(DeploymentProblems.Find(_c.Store, _c.Why.Digest)).Describe().Fix);
+        _c.Manager.FateOf = StackCluster.FateOf;
+
+        await InstallAsync("1.0.0", isUpgrade: true);
+
+        Assert.Empty(DeploymentProblems.Find(_c.Store, _c.Why.Digest));
     }
 
     private string Value(string name) =>

@@ -7,10 +7,12 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Problems;
 using Skep.Manager.StackBackups;
 using Skep.Manager.Tests.Orchestration;
+using Skep.Manager.VolumeOperations;
 using Skep.Manager.Volumes;
 using Skep.Manager.Why;
 using Skep.Specs;
 using Skep.Specs.Labels;
+using Skep.Store;
 using Skep.V1;
 
 namespace Skep.Manager.Tests.Volumes;
@@ -156,6 +158,64 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
 
         Report(slot: 2, "");
         Assert.Empty(FindProblems());
+    }
+
+    [Fact]
+    public void Name_the_node_whose_disk_is_full()
+    {
+        Report(slot: 2, TaskErrors.CheckFailingOnFullDisk);
+
+        ProblemText text = Assert.Single(FindProblems()).Describe();
+
+        Assert.EndsWith($"2 of 3 members are healthy. The disk of task db.2 on {_nodes[1]} is full", text.Summary);
+        Assert.StartsWith($"Free some space on {_nodes[1]}", text.Fix);
+    }
+
+    [Fact]
+    public void Are_critical_while_the_check_of_the_only_member_is_failing()
+    {
+        Cluster.Update(static spec => spec.Replicated.Replicas = 1, Db);
+        Cluster.Run(30);
+
+        Report(slot: 1, TaskErrors.CheckFailingOnFullDisk);
+
+        Assert.Equal(ProblemSeverity.Critical, Assert.Single(FindProblems()).Severity);
+    }
+
+    [Fact]
+    public void That_are_missing_on_their_node_need_a_backup_only_if_no_other_member_is_healthy()
+    {
+        Cluster.AdoptVolumes();
+        Cluster.Change(_nodes[0], static node => node.Description.Engine.Labels[SkepMark.EngineLabel] = SkepMark.Version);
+        Cluster.Write(static tx =>
+        {
+            StoredVolume volume = StoredVolumes.Find(tx, "data-1")!.Clone();
+            volume.Copies[0].Fault = StoredVolumeCopy.Types.Fault.Missing;
+            StoredVolumes.Put(tx, volume);
+        });
+        Assert.Matches("No backup is needed.*swarmctl volume release data-1$", Advice());
+
+        Report(slot: 2, TaskErrors.CheckFailing);
+        Cluster.Set(_nodes[2], NodeStatus.Types.State.Down);
+
+        Assert.Contains("To restore a backup", Advice());
+
+        string Advice() => Assert.Single(Cluster.Store.Read(view => VolumeProblems.Find(view, Cluster.Now))).Describe().Fix;
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, true)]
+    public async Task Suspend_the_backups_of_their_stack_only_if_released_without_a_healthy_member(int lost, bool isSuspended)
+    {
+        var schedule = new StoredBackupSchedule { Schedule = new() { Volumes = { "data-1" } } };
+        Cluster.Write(tx => StoredVolumes.Schedules.Put(tx, "shop", schedule));
+        Array.ForEach(_nodes[..lost], node => Cluster.Set(node, NodeStatus.Types.State.Down));
+        await RunAsync();
+
+        await Volumes.Release(new() { Name = "data-1" }, null!);
+
+        Assert.Equal(isSuspended, !schedule.Equals(Cluster.Store.Read(static view => StoredVolumes.Schedules.Find(view, "shop"))));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Docker.DotNet.Models;
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Labels;
 
@@ -9,6 +10,9 @@ namespace Skep.Agent.Executors.Docker;
 /// <summary>Decides what the results of a container's health check mean for its task.</summary>
 internal sealed class ContainerHealth(SwarmTask task, EngineServices services)
 {
+    // Databases refuse writes before the last byte is used.
+    private const long MinFreeBytes = 64 << 20;
+
     // An engine sends no event for a failed check while retries are left.
     private static readonly TimeSpan MemberPollInterval = TimeSpan.FromSeconds(3);
 
@@ -19,6 +23,10 @@ internal sealed class ContainerHealth(SwarmTask task, EngineServices services)
 
     public static bool HasCheck(ContainerInspectResponse container) =>
         container.Config?.Healthcheck?.Test is { Count: > 0 } test && test[0] != "NONE";
+
+    /// <summary>The task's error while its check is failing. The check's own output may be confidential, so it stays out.</summary>
+    public static string DescribeFailure(ContainerInspectResponse container) =>
+        container.Mounts?.Any(IsFull) == true ? TaskErrors.CheckFailingOnFullDisk : TaskErrors.CheckFailing;
 
     public bool IsInStartPeriod(ContainerInspectResponse container) => ComposeDefaults.HasStartPeriod(task)
         && services.Options.Time.GetUtcNow() - DateTimeOffset.Parse(container.State!.StartedAt, CultureInfo.InvariantCulture)
@@ -33,4 +41,18 @@ internal sealed class ContainerHealth(SwarmTask task, EngineServices services)
 
     /// <summary>A withdrawal is permanent, so the task must end even if it recovers before its stop signal.</summary>
     public void MarkUnhealthy() => services.UnhealthyMarks.Set(task.Id, services.Options.Time.GetUtcNow());
+
+    private static bool IsFull(MountPoint mount)
+    {
+        try
+        {
+            return mount is { Type: "volume", RW: true, Source.Length: > 0 }
+                && new DriveInfo(mount.Source).AvailableFreeSpace < MinFreeBytes;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The daemon cannot see the engine's directory, so the failure is reported without a cause.
+            return false;
+        }
+    }
 }

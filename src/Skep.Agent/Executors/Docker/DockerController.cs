@@ -361,7 +361,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     {
         if (_health.IsFailingMember(inspection.Container))
         {
-            return TaskErrors.CheckFailing;
+            return ContainerHealth.DescribeFailure(inspection.Container!);
         }
 
         // A running task may still be of use, and an upgrade alone restarts nothing. So the user decides when it is replaced.

@@ -15,6 +15,8 @@ namespace Skep.Manager.StackBackups;
 /// </summary>
 internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRepository location, string author)
 {
+    private const int MaxReplicasAtOnce = 8;
+
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(15);
     private static readonly TimeSpan BusyTimeout = TimeSpan.FromHours(6);
 
@@ -50,16 +52,9 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
             var topics = new StreamsSelection { Topics = { plan.Topics }, Prefix = plan.Stack.TopicPrefix, Replace = plan.Request.Replace };
             var request =
                 new RestoreVolumeRequest { Volume = VolumeBackups.Streams, Snapshot = _manifest.TopicsSnapshot, Streams = topics };
-            await RestoreAsync(StackRepository.Topics, request, ct);
+            await RestoreAsync(StackRepository.Topics, [request], ct);
         }
-        foreach ((BackedUpVolume from, RestoredVolume to) in _manifest.Volumes.Zip(plan.Volumes))
-        {
-            await (to.IsDirectory
-                ? RestoreDirectoryAsync(from, to, ct)
-                : RestoreAsync(
-                    StackRepository.PartOf(from),
-                    new() { Volume = to.Name, Snapshot = from.Snapshot, NodeId = to.NodeId, Replace = to.Replaces }, ct));
-        }
+        await RestoreVolumesAsync(ct);
 
         // An image without a tag may have been collected meanwhile.
         await RestoreImagesAsync(ct);
@@ -189,41 +184,76 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
         await _attempt.WarnAsync(activated.Warnings, ct);
     }
 
-    private async Task RestoreAsync(string part, RestoreVolumeRequest request, CancellationToken ct)
+    // The replicas of a volume are restored together, because each is on its own node.
+    private async Task RestoreVolumesAsync(CancellationToken ct)
     {
-        request.Repository = await _repository.AccessToAsync(part);
-        await _attempt.UntilAsync(
-            view => StoredOperations.ActiveOn(view, request.Volume) is { } other
-                ? $"waiting for the {other.Operation.Description}"
-                : null, BusyTimeout, ct);
-        string id = "";
+        IEnumerable<(BackedUpVolume From, RestoredVolume To)> all = _manifest.Volumes.Zip(plan.Volumes);
+        foreach (IGrouping<string, (BackedUpVolume From, RestoredVolume To)> part in
+            all.GroupBy(static pair => StackRepository.PartOf(pair.From)))
+        {
+            (BackedUpVolume from, RestoredVolume first) = part.First();
+            if (first.IsDirectory)
+            {
+                await RestoreDirectoryAsync(from, first, ct);
+                continue;
+            }
+            foreach (RestoredVolume[] replicas in part.Select(static pair => pair.To).Chunk(MaxReplicasAtOnce))
+            {
+                RestoreVolumeRequest[] requests = Array.ConvertAll(replicas, to =>
+                    new RestoreVolumeRequest { Volume = to.Name, Snapshot = from.Snapshot, NodeId = to.NodeId, Replace = to.Replaces });
+                await RestoreAsync(part.Key, requests, ct);
+            }
+        }
+    }
+
+    private async Task RestoreAsync(string part, RestoreVolumeRequest[] requests, CancellationToken ct)
+    {
+        foreach (RestoreVolumeRequest request in requests)
+        {
+            request.Repository = await _repository.AccessToAsync(part);
+        }
+        await _attempt.UntilAsync(WhyBusy, BusyTimeout, ct);
+        List<Child> children = [];
         bool isFirstChange = false;
         await _attempt.AdvanceAsync(
             (tx, _) =>
             {
-                StoredVolumeOperation own = BackupRequests.Restore(tx, request, parts.Time.GetUtcNow());
-                own.Restore.Source = _repository.NameOf(part);
-                id = StoredOperations.Add(tx, own).Id;
+                children = [.. requests.Select(request => AddChild(tx, part, request))];
                 isFirstChange = IncompleteRestores.Find(tx, plan.Stack.Name) is null;
                 MarkIncomplete(tx);
             },
             ct);
         parts.Operator.Wake();
-        VolumeOperation ended = await FollowAsync(id, request.Volume, ct);
-        if (ended.State != VolumeOperation.Types.State.Succeeded)
+        List<VolumeOperation> outcomes = await FollowAsync(children, ct);
+        foreach ((Child child, VolumeOperation ended) in children.Zip(outcomes).Where(static pair => !HasFailed(pair.Second)))
+        {
+            await _attempt.WarnAsync(ended.Warnings, ct);
+            if (ended.ReplacedVolume.Length > 0)
+            {
+                await _attempt.WriteAsync((tx, stored) => KeepReplaced(tx, stored.Operation, child.Volume, ended.ReplacedVolume), ct);
+            }
+        }
+        if (outcomes.Find(HasFailed) is { } failed)
         {
             // An operation warns if it may have taken effect.
-            if (isFirstChange && ended.Warnings.Count == 0)
+            if (isFirstChange && outcomes.TrueForAll(static ended => HasFailed(ended) && ended.Warnings.Count == 0))
             {
                 await _attempt.WriteAsync((tx, _) => IncompleteRestores.Remove(tx, plan.Stack.Name), ct);
             }
-            throw new IOException($"the {ended.Description} failed: {string.Join("; ", ended.Warnings.Prepend(ended.Error))}");
+            throw new IOException($"the {failed.Description} failed: {string.Join("; ", failed.Warnings.Prepend(failed.Error))}");
         }
-        await _attempt.WarnAsync(ended.Warnings, ct);
-        if (ended.ReplacedVolume.Length > 0)
-        {
-            await _attempt.WriteAsync((tx, stored) => KeepReplaced(tx, stored.Operation, request.Volume, ended.ReplacedVolume), ct);
-        }
+
+        string? WhyBusy(IStoreView view) => requests.Select(request => StoredOperations.ActiveOn(view, request.Volume))
+            .OfType<StoredVolumeOperation>().Select(static other => $"waiting for the {other.Operation.Description}").FirstOrDefault();
+
+        static bool HasFailed(VolumeOperation ended) => ended.State != VolumeOperation.Types.State.Succeeded;
+    }
+
+    private Child AddChild(WriteTransaction tx, string part, RestoreVolumeRequest request)
+    {
+        StoredVolumeOperation own = BackupRequests.Restore(tx, request, parts.Time.GetUtcNow());
+        own.Restore.Source = _repository.NameOf(part);
+        return new(StoredOperations.Add(tx, own).Id, request.Volume);
     }
 
     // Whoever may delete a volume may delete its earlier data.
@@ -238,33 +268,39 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
         }
     }
 
-    private async Task<VolumeOperation> FollowAsync(string id, string volume, CancellationToken ct)
+    private async Task<List<VolumeOperation>> FollowAsync(List<Child> children, CancellationToken ct)
     {
-        VolumeOperation? ended = null;
+        Dictionary<Child, VolumeOperation?> ended = [];
         try
         {
-            // That operation has timeouts of its own.
+            // Those operations have timeouts of their own.
             await _attempt.UntilAsync(WhyNotEnded, TimeSpan.MaxValue, ct);
-            return ended ?? throw new IOException($"the outcome for {VolumeBackups.Subject(volume)} is unknown");
+            return children.ConvertAll(
+                child => ended[child] ?? throw new IOException($"the outcome for {VolumeBackups.Subject(child.Volume)} is unknown"));
         }
         catch (OperationCanceledException)
             when (_attempt.Read(view => StoredVolumes.Operations.Find(view, _attempt.Operation.Id))?.IsCanceled == true)
         {
-            await _attempt.WriteAsync(CancelPart, CancellationToken.None);
+            await _attempt.WriteAsync((tx, _) => children.ForEach(child => Cancel(tx, child)), CancellationToken.None);
             throw;
         }
 
         string? WhyNotEnded(IStoreView view)
         {
-            ended = StoredOperations.Ended.Find(view, id);
-            return StoredVolumes.Operations.Find(view, id) is null ? null : $"restoring {VolumeBackups.Subject(volume)}";
+            // The store keeps only the latest outcomes, so each is taken when it appears.
+            foreach (Child child in children.Where(child => StoredVolumes.Operations.Find(view, child.Id) is null))
+            {
+                ended.TryAdd(child, StoredOperations.Ended.Find(view, child.Id));
+            }
+            List<string> running = [.. children.Except(ended.Keys).Select(static child => VolumeBackups.Subject(child.Volume))];
+            return running.Count == 0 ? null : $"restoring {string.Join(", ", running)}";
         }
 
-        void CancelPart(WriteTransaction tx, StoredVolumeOperation _)
+        static void Cancel(WriteTransaction tx, Child child)
         {
-            if (StoredVolumes.Operations.Find(tx, id) is { } running && StoredOperations.CanCancel(running))
+            if (StoredVolumes.Operations.Find(tx, child.Id) is { } running && StoredOperations.CanCancel(running))
             {
-                StoredOperations.Cancel(tx, volume);
+                StoredOperations.Cancel(tx, child.Volume);
             }
         }
     }
@@ -286,4 +322,7 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
             throw new IOException($"{consequence}: {first}");
         }
     }
+
+    /// <summary>The operation that restores one volume, or the topics.</summary>
+    private sealed record Child(string Id, string Volume);
 }

@@ -22,9 +22,14 @@ internal static class Redundancy
         }
         ulong wanted = service.Wanted;
         ulong healthy = (ulong)cluster.TasksOf(service.Service.Id).Count(task => task.IsHealthy(cluster.NodeOf(task)));
-        if (wanted < 2 || healthy >= wanted)
+        if (healthy >= wanted)
         {
             return cause;
+        }
+        bool isFailingItsCheck = TaskErrors.IsFailingItsCheck(service.Cause?.Status);
+        if (wanted == 1)
+        {
+            return isFailingItsCheck ? cause with { Severity = ProblemSeverity.Critical } : cause;
         }
         ProblemSeverity severity = Problem.CriticalIf(healthy < 2 || cause.Severity == ProblemSeverity.Critical);
         return cause with { Severity = severity, AlertAfter = cause.AlertAfter ?? Delay, Describe = Describe };
@@ -42,7 +47,7 @@ internal static class Redundancy
                     Fix = down is null ? $"{logs}. {text.Fix}" : $"Start {NodeNames.Of(down)}. {logs}",
                 };
             }
-            string fix = TaskErrors.IsFailingItsCheck(service.Cause?.Status) ? logs : text.Fix;
+            string fix = isFailingItsCheck && !TaskErrors.IsFailingOnFullDisk(service.Cause?.Status) ? logs : text.Fix;
             return text with
             {
                 Summary = $"Its data lacks redundancy: {healthy} of {wanted} members are healthy. {text.Summary}",

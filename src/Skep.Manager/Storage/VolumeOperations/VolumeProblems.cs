@@ -51,9 +51,10 @@ internal static class VolumeProblems
 
     private static IEnumerable<Problem> OfFaults(IStoreView view) =>
         from found in VolumeFaults.All(view)
-        select new Problem(ProblemKinds.Volume, found.Volume, ProblemSeverity.Critical, FaultDelay, () => Text(
+        let effect = found.Fault.HasHealthyReplica ? "One member cannot start" : "No task starts, and backups pause"
+        select new Problem(ProblemKinds.Volume, found.Volume, Problem.CriticalIf(!found.Fault.HasHealthyReplica), FaultDelay, () => Text(
             found.Volume,
-            $"No task starts, and backups pause, because {found.Fault.Summary}",
+            $"{effect}, because {found.Fault.Summary}",
             found.Fault.Advice,
             $"{found.Fault.Summary}. {found.Fault.Advice}"));
 

@@ -262,7 +262,7 @@ internal sealed partial class VolumeChecker(
         {
             LogNewer(logger, after.Name, copy.NodeName);
         }
-        else if (copy.Fault != old?.Fault && VolumeFaults.Explain(after, copy, node) is { } fault)
+        else if (copy.Fault != old?.Fault && store.Read(view => VolumeFaults.Explain(view, after, copy)) is { } fault)
         {
             LogFault(logger, fault.Summary, fault.Advice);
         }

@@ -38,7 +38,15 @@ internal static class VolumeRelease
             volume = PinTo(target, volume, pinned, found, now);
         }
         volume = new(volume) { Hold = null };
-        StoredVolumes.PutAndSuspendIfEmpty(tx, volume, "the volume was released");
+        if (pinned is not null && VolumeFaults.HasHealthyReplica(tx, volume.Name, pinned))
+        {
+            // The stack's backups continue, because they take only a healthy member.
+            StoredVolumes.Put(tx, volume);
+        }
+        else
+        {
+            StoredVolumes.PutAndSuspendIfEmpty(tx, volume, "the volume was released");
+        }
         return volume;
     }
 

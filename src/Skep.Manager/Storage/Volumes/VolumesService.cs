@@ -183,7 +183,7 @@ public sealed partial class VolumesService(
         }
         string? doubt = TaskFacts.IsUnreachable(node)
             ? $"node {pinned.NodeName}, to which the volume is pinned, is {VolumeWait.StateOf(node)}"
-            : VolumeFaults.Explain(volume, pinned, node)?.Summary;
+            : store.Read(view => VolumeFaults.Explain(view, volume, pinned))?.Summary;
         if (doubt is not null)
         {
             string name = store.Read(view => NameOf(view, old));

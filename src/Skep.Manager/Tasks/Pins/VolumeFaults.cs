@@ -3,6 +3,7 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 using Fault = Skep.V1.StoredVolumeCopy.Types.Fault;
@@ -32,7 +33,7 @@ internal static class VolumeFaults
     public static VolumeWait? Of(IStoreView view, StoredVolume? volume)
     {
         return (volume?.Copies ?? []).Where(Matters)
-            .Select(copy => Explain(volume!, copy, view.Get<Node>(copy.NodeId)))
+            .Select(copy => Explain(view, volume!, copy))
             .FirstOrDefault(static fault => fault is not null);
 
         // Another container may write to a volume for which no task waits.
@@ -53,7 +54,7 @@ internal static class VolumeFaults
             let volume = StoredVolumes.Find(view, name)
             let copy = volume?.CopyOn(task.NodeId)
             where copy is not null
-            select Explain(volume!, copy, view.Get<Node>(task.NodeId));
+            select Explain(view, volume!, copy);
         return faults.FirstOrDefault(static fault => fault is not null) ?? OfBinds(view, service, ServiceData.Of(view, service));
     }
 
@@ -72,23 +73,52 @@ internal static class VolumeFaults
     };
 
     /// <summary>Null if the copy has no fault.</summary>
-    public static VolumeWait? Explain(StoredVolume record, StoredVolumeCopy copy, Node? node)
+    public static VolumeWait? Explain(IStoreView view, StoredVolume record, StoredVolumeCopy copy)
     {
+        Node? node = view.Get<Node>(copy.NodeId);
         if (FaultOf(copy, node) == Fault.None)
         {
             return null;
         }
-        string name = node is null ? copy.NodeName : UserText.Short(ObjectNames.Of(node));
-        string detail = string.Concat(copy.FaultDetail.Select(static c => char.IsControl(c) ? ' ' : c));
-        string volume = record.Name;
-        string restore = $"To restore a backup: swarmctl volume restore {volume} --replace";
+        bool hasReplica = HasHealthyReplica(view, record.Name, copy);
+        string restore = hasReplica
+            ? "No backup is needed, because the member copies what it lacks from a healthy one"
+            : AdviseRestore(record, copy);
+        return Describe(record.Name, copy, node, restore) with { HasHealthyReplica = hasReplica };
+    }
+
+    /// <summary>Whether a copy belongs to a slot of a service with replicated volumes, and another slot is healthy.</summary>
+    public static bool HasHealthyReplica(IStoreView view, string volume, StoredVolumeCopy copy)
+    {
+        List<Service> users = [.. copy.Services.Select(view.ByName<Service>).OfType<Service>()];
+        if (users is not [var service] || !SkepLabels.Of(service).HasReplicatedVolumes)
+        {
+            return false;
+        }
+        List<SwarmTask> members = [.. view.TasksByService(service.Id)];
+        return members.Exists(OwnsVolume) && members.Exists(task => !OwnsVolume(task) && IsHealthy(task, view.Get<Node>(task.NodeId)));
+
+        bool OwnsVolume(SwarmTask task) => LocalVolumes.OfSlot(task).Contains(volume);
+
+        bool IsHealthy(SwarmTask task, Node? node) => task.IsHealthy(node)
+            && LocalVolumes.OfSlot(task).All(name => StoredVolumes.Find(view, name)?.CopyOn(task.NodeId)?.Fault == Fault.None);
+    }
+
+    private static string AdviseRestore(StoredVolume record, StoredVolumeCopy copy)
+    {
+        string restore = $"To restore a backup: swarmctl volume restore {record.Name} --replace";
 
         // A machine that has rejoined has two IDs in the record.
         IEnumerable<StoredVolumeCopy> others = record.Copies.Where(c => c.NodeName != copy.NodeName);
-        if (others.Where(static c => c is { Released: true, Identity: not null }).MaxBy(static c => c.Since) is { } earlier)
-        {
-            restore += $". To return to an earlier copy: swarmctl volume release {volume} --to {earlier.NodeName}";
-        }
+        return others.Where(static c => c is { Released: true, Identity: not null }).MaxBy(static c => c.Since) is { } earlier
+            ? $"{restore}. To return to an earlier copy: swarmctl volume release {record.Name} --to {earlier.NodeName}"
+            : restore;
+    }
+
+    private static VolumeWait Describe(string volume, StoredVolumeCopy copy, Node? node, string restore)
+    {
+        string name = node is null ? copy.NodeName : UserText.Short(ObjectNames.Of(node));
+        string detail = string.Concat(copy.FaultDetail.Select(static c => char.IsControl(c) ? ' ' : c));
         string accept = $"To continue with this data: swarmctl volume release {volume} --to {name}";
         return copy.Fault switch
         {

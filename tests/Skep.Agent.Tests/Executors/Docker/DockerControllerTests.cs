@@ -166,12 +166,17 @@ public sealed class DockerControllerTests(EngineFixture fixture)
         Assert.Equal(TaskErrors.CheckFailing, run.Files.Problem); // for the time that the stop takes
     }
 
-    [Fact]
-    public async Task A_task_with_replicated_volumes_reports_a_failing_check_while_it_has_retries_left()
+    [Theory]
+    [InlineData("1g", TaskErrors.CheckFailing)]
+    [InlineData("1m", TaskErrors.CheckFailingOnFullDisk)]
+    public async Task A_task_with_replicated_volumes_reports_a_failing_check_while_it_has_retries_left(string freeSpace, string problem)
     {
         await using DockerRun run = await NewRunAsync();
         SwarmTask task = Shell("sleep 1000", Healthy("test ! -e /sick"));
         task.Spec.Container.Healthcheck.Retries = 10_000;
+        var disk = new Driver { Name = "local", Options = { ["type"] = "tmpfs", ["device"] = "tmpfs", ["o"] = $"size={freeSpace}" } };
+        task.Spec.Container.Mounts.Add(
+            new Mount { Type = Mount.Types.Type.Volume, Target = "/data", VolumeOptions = new() { DriverConfig = disk } });
         task.ServiceAnnotations.Labels["skep.replicated"] = "true";
         task.SpecVersion = SkepLabels.SpecVersionOf(new() { Annotations = task.ServiceAnnotations }, null, 0, SkepLabels.Level);
         IController controller = run.Controller(task);
@@ -182,7 +187,7 @@ public sealed class DockerControllerTests(EngineFixture fixture)
         Task end = controller.WaitAsync(watching.Token);
 
         await File.WriteAllTextAsync(sick, "", Within());
-        await Poll.UntilAsync("the failure is reported", () => run.Files.Problem == TaskErrors.CheckFailing);
+        await Poll.UntilAsync("the failure is reported", () => run.Files.Problem == problem);
         File.Delete(sick);
         await Poll.UntilAsync("the recovery is reported", () => run.Files.Problem == "");
 

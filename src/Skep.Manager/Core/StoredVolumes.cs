@@ -40,21 +40,26 @@ internal static class StoredVolumes
         new(stored) { Schedule = new(stored.Schedule) { SuspendedBecause = because } };
 
     /// <summary>Stores a record. If the volume will start empty, its backups must not displace the good ones.</summary>
-    public static void PutAndSuspendIfEmpty(WriteTransaction tx, StoredVolume volume, string because)
+    /// <param name="hasReplica">Whether a healthy member has the data too. Backups of the stack take that one, so they continue.</param>
+    public static void PutAndSuspendIfEmpty(WriteTransaction tx, StoredVolume volume, string because, bool hasReplica = false)
     {
         Put(tx, volume);
         if (volume.CopyFor("") is null)
         {
-            SuspendBackups(tx, volume.Name, because);
+            SuspendBackups(tx, volume.Name, because, ofStacks: !hasReplica);
         }
     }
 
     /// <summary>Suspends a volume's backup schedule, and those of the stacks whose last backup has the volume.</summary>
-    public static void SuspendBackups(WriteTransaction tx, string volume, string because)
+    public static void SuspendBackups(WriteTransaction tx, string volume, string because, bool ofStacks = true)
     {
         if (Schedules.Find(tx, KeyOf(volume)) is { } schedule)
         {
             Schedules.Put(tx, KeyOf(volume), Suspended(schedule, because));
+        }
+        if (!ofStacks)
+        {
+            return;
         }
         foreach ((string key, StoredBackupSchedule ofStack) in Schedules.All(tx).Where(s => s.Value.Schedule.Volumes.Contains(volume)))
         {

@@ -45,6 +45,14 @@ internal static class InstallCommand
         "upgrade", "Deploy the catalog's present version of an installed package, or change its inputs", UpgradeAsync,
         [NameAndPackage, .. Flags, NoBackup]);
 
+    /// <summary>Whether an upgrade runs other code on existing volumes. With a tag such as latest, the version stays the same.</summary>
+    public static bool MayMigrateData(PreparedPackage prepared, StackPlan plan)
+    {
+        bool changesImage = plan.Objects.SelectMany(static planned => planned.Plan.Changes)
+            .Any(static change => change.Field == "task.container.image");
+        return plan.Volumes.Count > 0 && (changesImage || prepared.InstalledVersion != prepared.Stack.Package.Version);
+    }
+
     private static Task InstallAsync(Session s, CancellationToken ct)
     {
         string[] words = s.Words(PackageAndName, 1, 2, "PACKAGE [NAME]");
@@ -95,7 +103,7 @@ internal static class InstallCommand
             await new PackageBuilds(s, package, DeployCommand.IsSilent(s)).RunAsync(missing, refreshes: false, ct);
             plan = await DeployCommand.RequestPlanAsync(s, request, ct);
         }
-        if (!s.HasFailed && wanted.IsUpgrade && prepared.InstalledVersion != stack.Package.Version && plan.Volumes.Count > 0)
+        if (!s.HasFailed && wanted.IsUpgrade && MayMigrateData(prepared, plan))
         {
             await BackUpAsync(s, stack.Name, ct);
         }

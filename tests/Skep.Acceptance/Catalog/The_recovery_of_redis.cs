@@ -38,7 +38,7 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
         await Task.WhenAll(c.Lan.Nodes.Select(VolumeDisk.MountAsync));
         await c.AddRepositoryAsync();
         await c.CtlAsync("catalog", "export", "redis", "--output", Directory.CreateDirectory(Path.Combine(c.Home, "mine")) + "/redis");
-        await c.CtlAsync("catalog", "source", "add", "mine", "mine");
+        await PublishAsync(c, "redis:7.0.0", "redis:mine");
         await c.CtlAsync("catalog", "install", "mine/redis", "cache", "--set", "REPOSITORY=offsite");
 
         await RestoreBackupOfUpgradeAsync(c);
@@ -50,12 +50,17 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
         await DeployExportAsync(c);
     });
 
+    private static async Task PublishAsync(CatalogCluster c, string text, string replacement)
+    {
+        string file = Path.Combine(c.Home, "mine/redis/compose.yaml");
+        await File.WriteAllTextAsync(file, (await File.ReadAllTextAsync(file)).Replace(text, replacement));
+        await c.CtlAsync("catalog", "source", "add", "mine", "mine");
+    }
+
     private static async Task RestoreBackupOfUpgradeAsync(CatalogCluster c)
     {
         await WriteAsync(c, "before the upgrade");
-        string file = Path.Combine(c.Home, "mine/redis/compose.yaml");
-        await File.WriteAllTextAsync(file, (await File.ReadAllTextAsync(file)).Replace("version: 7.0.0", "version: 7.0.1"));
-        await c.CtlAsync("catalog", "source", "add", "mine", "mine");
+        await PublishAsync(c, "version: 7.0.0", "version: 7.0.1");
         await c.CtlAsync("catalog", "upgrade", "cache");
         await WriteAsync(c, "after the upgrade");
 

@@ -69,6 +69,22 @@ public sealed class A_replicated_service_with_fewer_members
     }
 
     [Fact]
+    public void Is_refused_as_a_rollback_while_one_that_would_stay_is_not_healthy()
+    {
+        _c.Succeed(WithMembers(1));
+        _c.Succeed(WithMembers(3));
+        _c.Manager.Set(Members[0].NodeId, NodeStatus.Types.State.Down);
+        Service stored = _c.Service("db")!;
+        var request = new UpdateServiceRequest { ServiceId = stored.Id, ServiceVersion = stored.Meta.Version, Spec = stored.Spec };
+        request.Rollback = UpdateServiceRequest.Types.Rollback.Previous;
+        var errors = new SpecErrors();
+
+        _c.Manager.Write(tx => new Admission(tx, errors, new()).UpdateServiceDirectly(request));
+
+        Assert.Contains("member 1 would stay although it is not healthy", Assert.Single(errors.All).Message);
+    }
+
+    [Fact]
     public void Is_refused_after_the_removal_of_its_stack_until_all_have_run_again()
     {
         RemoveStack();

@@ -168,6 +168,28 @@ public sealed class An_installed_package
         Assert.Empty(DeploymentProblems.Find(_c.Store, _c.Why.Digest));
     }
 
+    [Fact]
+    public async Task Keeps_its_images_until_an_upgrade()
+    {
+        await InstallAsync("1.0.0");
+
+        Assert.True(Assert.Single((await PrepareAsync()).Stack.Services).KeepsDigest);
+        Assert.False(Assert.Single((await PrepareAsync(isUpgrade: true)).Stack.Services).KeepsDigest);
+    }
+
+    [Fact]
+    public async Task Shares_no_image_with_a_copy_in_another_source()
+    {
+        await _catalog.PutSource(new() { Name = "copy", Files = { Compose.Catalog.SourceFiles.BuiltIn } }, StackCluster.Call);
+
+        RpcException refusal = await Assert.ThrowsAsync<RpcException>(() => ShowAsync("copy/redis"));
+
+        Assert.Contains("as package redis does: give it another tag", refusal.Status.Detail);
+        Assert.Single((await ShowAsync("redis")).Images);
+
+        Task<CatalogPackage> ShowAsync(string name) => _catalog.Show(new() { Package = name }, StackCluster.Call);
+    }
+
     private string Value(string name) =>
         _c.Stacks.GetValues(new() { Name = Shop.Name }, StackCluster.Call).Result.Values.Single(value => value.Name == name).Value;
 

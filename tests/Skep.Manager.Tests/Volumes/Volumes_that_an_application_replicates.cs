@@ -196,7 +196,7 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
         Assert.Matches("No backup is needed.*swarmctl volume release data-1$", Advice());
 
         Report(slot: 2, TaskErrors.CheckFailing);
-        Cluster.Set(_nodes[2], NodeStatus.Types.State.Down);
+        Cluster.Set(_nodes[2], NodeStatus.Types.State.Unknown);
 
         Assert.Contains("To restore a backup", Advice());
 
@@ -208,14 +208,38 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
     [InlineData(3, true)]
     public async Task Suspend_the_backups_of_their_stack_only_if_released_without_a_healthy_member(int lost, bool isSuspended)
     {
-        var schedule = new StoredBackupSchedule { Schedule = new() { Volumes = { "data-1" } } };
-        Cluster.Write(tx => StoredVolumes.Schedules.Put(tx, "shop", schedule));
+        ScheduleBackups("data-1");
         Array.ForEach(_nodes[..lost], node => Cluster.Set(node, NodeStatus.Types.State.Down));
         await RunAsync();
 
         await Volumes.Release(new() { Name = "data-1" }, null!);
 
-        Assert.Equal(isSuspended, !schedule.Equals(Cluster.Store.Read(static view => StoredVolumes.Schedules.Find(view, "shop"))));
+        Assert.Equal((isSuspended, true), (IsSuspended("stack"), IsSuspended("data-1")));
+    }
+
+    [Fact]
+    public async Task Of_a_removed_member_are_deleted_without_suspending_the_backups_of_their_stack()
+    {
+        ScheduleBackups("data-3");
+        Cluster.Update(static spec => spec.Replicated.Replicas = 2, Db);
+        await RunAsync();
+
+        await RemoveVolumeAsync(name: "data-3");
+
+        Assert.Equal((false, true), (IsSuspended("stack"), IsSuspended("data-3")));
+    }
+
+    [Fact]
+    public void Do_not_make_a_backup_wait_once_all_disks_are_full()
+    {
+        Report(slot: 1, TaskErrors.CheckFailingOnFullDisk);
+        Report(slot: 2, TaskErrors.CheckFailingOnFullDisk);
+        Report(slot: 3, TaskErrors.CheckFailing);
+        Assert.False(Cluster.Store.Read(view => ReplicaBackups.AreAllDisksFull(view, Cluster.Service(Db))));
+
+        Report(slot: 3, TaskErrors.CheckFailingOnFullDisk);
+
+        Assert.True(Cluster.Store.Read(view => ReplicaBackups.AreAllDisksFull(view, Cluster.Service(Db))));
     }
 
     [Fact]
@@ -274,6 +298,15 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
     }
 
     private static void MakeCurrent(Node node) => node.Description.Engine.Labels[LabelLevel.EngineLabel] = $"{SkepLabels.Level}";
+
+    private void ScheduleBackups(string volume) => Cluster.Write(tx =>
+    {
+        StoredVolumes.Schedules.Put(tx, StoredVolumes.KeyOf(volume), new() { Schedule = new() });
+        StoredVolumes.Schedules.Put(tx, StoredVolumes.KeyOf("stack"), new() { Schedule = new() { Volumes = { volume } } });
+    });
+
+    private bool IsSuspended(string subject) =>
+        Cluster.Store.Read(view => StoredVolumes.Schedules.Find(view, StoredVolumes.KeyOf(subject)))!.Schedule.SuspendedBecause.Length > 0;
 
     private SwarmTask Member(ulong slot) => Cluster.Running(Db).Single(task => task.Slot == slot);
 

@@ -147,8 +147,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
     /// <summary>As <see cref="UpdateService"/>, for a request that is no step of a stack's deployment.</summary>
     public Service? UpdateServiceDirectly(UpdateServiceRequest request)
     {
-        if (request.Rollback != UpdateServiceRequest.Types.Rollback.Previous && tx.Get<Service>(request.ServiceId) is { } stored
-            && MemberRules.WhyNotDirectly(tx, request.Spec, stored) is { } why)
+        if (tx.Get<Service>(request.ServiceId) is { } stored && MemberRules.WhyNotDirectly(tx, request, stored) is { } why)
         {
             errors.Add(MemberRules.Field, why, StatusCode.FailedPrecondition);
         }

@@ -113,7 +113,7 @@ public sealed class CatalogService : PackageCatalog.PackageCatalogBase
             : throw Refusal.Invalid($"with its inputs, the package exceeds {ByteSizes.Format(StackLimits.MaxBytes)}");
     }
 
-    // Repeating an installation is no upgrade, so it must find the same package.
+    // Repeating an installation is no upgrade, so it must find the same package, and keeps the images.
     private static void CompareWith(StackPackage earlier, StackPackage wanted, PreparePackageRequest request, PreparedPackage prepared)
     {
         string stack = prepared.Stack.Name;
@@ -122,6 +122,10 @@ public sealed class CatalogService : PackageCatalog.PackageCatalogBase
             throw Refusal.Exists(earlier.Name == wanted.Name
                 ? $"stack {stack} has other files of this package: to replace them, run swarmctl catalog upgrade {stack}"
                 : $"stack {stack} exists: choose another name");
+        }
+        foreach (StackService service in prepared.Stack.Services)
+        {
+            service.KeepsDigest |= !request.IsUpgrade;
         }
         if (earlier.Digest.Length == 0)
         {
@@ -138,10 +142,33 @@ public sealed class CatalogService : PackageCatalog.PackageCatalogBase
         var problems = new Compose.Model.Problems();
         if (Package.Open(entry, files, problems) is { } package)
         {
+            RequireOwnImages(entry, package);
             return (entry, package);
         }
         ComposeProblem first = problems.All[0];
         throw Refusal.Precondition($"package {entry.Name} is invalid: {new Location(first.File, (int)first.Line)}: {first.Message}");
+    }
+
+    // An image is named after its package, and all teams share it. A copy of a package must not replace the original's code, or run it.
+    private void RequireOwnImages(CatalogEntry entry, Package package)
+    {
+        if (package.Images.Count == 0 || entry.Name.Split('/') is not [_, var name])
+        {
+            return;
+        }
+        List<StoredCatalogSource> sources = Sources;
+        IEnumerable<CatalogEntry> namesakes = StoredSources.Entries(sources)
+            .Where(other => other.Name != entry.Name && other.Name.Split('/')[^1].Equals(name, StringComparison.OrdinalIgnoreCase));
+        foreach (CatalogEntry other in namesakes)
+        {
+            IReadOnlyList<PackageImage> taken = Package.Open(other, StoredSources.Find(sources, other.Name).Files, new())?.Images ?? [];
+            if (package.Images.FirstOrDefault(own => taken.Any(image => image.Image == own.Image)) is { } shared)
+            {
+                throw Refusal.Precondition(
+                    $"package {entry.Name} builds the image {shared.Image}, as package {other.Name} does: give it another tag, and add "
+                    + "its source again");
+            }
+        }
     }
 
     // An image with labels belongs to a team, which could have put anything into it.

@@ -1,9 +1,9 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Pins;
 using Skep.Manager.Stacks;
 using Skep.Manager.VolumeOperations;
-using Skep.Manager.Volumes;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -28,7 +28,7 @@ internal static class ReplicaBackups
         IEnumerable<(string Volume, string Replica)> pairs =
             from service in services
             where SkepLabels.Of(service).HasReplicatedVolumes
-            let chosen = ReplicatedVolumes.HealthyMembers(view, service).MaxBy(static task => task.Slot)
+            let chosen = VolumeReplicas.HealthyMembers(view, service).MaxBy(static task => task.Slot)
             where chosen is not null
             from slot in SlotsOf(view, service).Except([chosen.Slot])
             from pair in VolumesOf(service, chosen.Slot).Zip(VolumesOf(service, slot))
@@ -38,15 +38,20 @@ internal static class ReplicaBackups
 
     /// <summary>Whether no member is healthy, and some have retries of their checks left. A backup would stop them all.</summary>
     public static bool IsFailingOver(IStoreView view, Service service) => SkepLabels.Of(service).HasReplicatedVolumes
-        && ReplicatedVolumes.HealthyMembers(view, service).Count == 0
+        && VolumeReplicas.HealthyMembers(view, service).Count == 0
         && view.TasksByService(service.Id).Any(
             task => task.IsWanted() && TaskErrors.IsFailingItsCheck(task.Status) && !TaskFacts.IsUnreachable(view.Get<Node>(task.NodeId)));
+
+    /// <summary>Whether the checks of all members fail for lack of space, which no failover ends.</summary>
+    public static bool AreAllDisksFull(IStoreView view, Service service) => view.TasksByService(service.Id)
+        .Where(static task => task.IsWanted() && TaskErrors.IsAlive(task.Status))
+        .All(static task => TaskErrors.IsFailingOnFullDisk(task.Status));
 
     /// <summary>A chosen volume whose member is no longer healthy, so its files may be incomplete; null if there is none.</summary>
     public static string? FindUnhealthy(IStoreView view, StackBackupManifest manifest)
     {
         IEnumerable<string> healthy = StackData.ServicesByStack(view)[manifest.Stack.Name]
-            .SelectMany(service => ReplicatedVolumes.HealthyMembers(view, service)).SelectMany(LocalVolumes.OfSlot);
+            .SelectMany(service => VolumeReplicas.HealthyMembers(view, service)).SelectMany(LocalVolumes.OfSlot);
         return manifest.Volumes.Where(static volume => volume.Replicas.Count > 0).Select(static volume => volume.Name)
             .Except(healthy).FirstOrDefault();
     }

@@ -107,7 +107,10 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         List<Service> services = [.. StackData.ServicesByStack(view)[_stack]];
         if (services.Find(service => ReplicaBackups.IsFailingOver(view, service)) is { } replicated)
         {
-            return $"waiting for a healthy member of {replicated.Spec.Annotations.Name}";
+            string name = replicated.Spec.Annotations.Name;
+            return ReplicaBackups.AreAllDisksFull(view, replicated)
+                ? throw new IOException($"the disks of {name} are full, so a stopped member might not start again; free some space first")
+                : $"waiting for a healthy member of {name}";
         }
         List<string> volumes = StackData.Of(view, _stack, services).Volumes;
         return StoredOperations.Active(view).Select(static stored => stored.Operation)

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Pins;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Store;
@@ -34,10 +35,18 @@ internal static class MemberRules
     }
 
     /// <summary>As <see cref="WhyNot"/>, for an update that is no deployment. A stack's members may be told their number.</summary>
-    public static string? WhyNotDirectly(IStoreView view, ServiceSpec spec, Service stored) =>
-        MembersOf(spec) is { } members && IsLowered(stored, members) && StackLabels.StackOf(stored.Spec.Annotations) is not null
+    public static string? WhyNotDirectly(IStoreView view, UpdateServiceRequest request, Service stored)
+    {
+        // The previous spec tells them the previous number.
+        if (request.Rollback == UpdateServiceRequest.Types.Rollback.Previous)
+        {
+            return stored.PreviousSpec is null ? null : WhyNot(view, stored.PreviousSpec, stored);
+        }
+        bool isInStack = StackLabels.StackOf(stored.Spec.Annotations) is not null;
+        return isInStack && MembersOf(request.Spec) is { } members && IsLowered(stored, members)
             ? "its members may keep waiting for the others: lower their number with swarmctl stack deploy, or swarmctl catalog upgrade"
-            : WhyNot(view, spec, stored);
+            : WhyNot(view, request.Spec, stored);
+    }
 
     private static ulong? MembersOf(ServiceSpec spec) =>
         SkepLabels.Requested(spec).HasReplicatedVolumes && spec.Replicated?.Replicas > 0 ? spec.Replicated.Replicas : null;
@@ -47,7 +56,7 @@ internal static class MemberRules
     // While no member is healthy, none can hand over, and a restore onto fewer nodes continues this way.
     private static string? WhyNotLower(IStoreView view, Service stored, ulong members)
     {
-        HashSet<ulong> healthy = [.. ReplicatedVolumes.HealthyMembers(view, stored).Select(static task => task.Slot)];
+        HashSet<ulong> healthy = [.. VolumeReplicas.HealthyMembers(view, stored).Select(static task => task.Slot)];
         ulong firstUnhealthy = 1;
         while (healthy.Contains(firstUnhealthy))
         {

@@ -18,19 +18,10 @@ internal sealed partial class ReplicatedVolumes(ClusterStore store, TimeProvider
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    /// <summary>The healthy tasks whose nodes respond, and report no fault of their volumes.</summary>
-    public static List<SwarmTask> HealthyMembers(IStoreView view, Service service) =>
-    [
-        .. from task in view.TasksByService(service.Id)
-           let node = view.Get<Node>(task.NodeId)
-           where task.IsHealthy(node) && node?.Status?.State == NodeStatus.Types.State.Ready && VolumeFaults.Of(view, task) is null
-           select task,
-    ];
-
     /// <summary>The records of a service's volumes that must change. Pure.</summary>
     public static IEnumerable<StoredVolume> Review(IStoreView view, Service service, Timestamp now)
     {
-        if (!SkepLabels.Of(service).HasReplicatedVolumes || HealthyMembers(view, service) is not [_, ..] healthy)
+        if (!SkepLabels.Of(service).HasReplicatedVolumes || VolumeReplicas.HealthyMembers(view, service) is not [_, ..] healthy)
         {
             return [];
         }
@@ -68,7 +59,7 @@ internal sealed partial class ReplicatedVolumes(ClusterStore store, TimeProvider
                 tx =>
                 {
                     changed = tx.Get<Service>(id) is { } service ? [.. Review(tx, service, now).Take(ClusterStore.MaxChanges)] : [];
-                    changed.ForEach(volume => StoredVolumes.Put(tx, volume));
+                    changed.ForEach(volume => StoredVolumes.PutAndSuspendIfEmpty(tx, volume, "its node was removed", hasReplica: true));
                 },
                 ct);
             foreach (StoredVolume volume in changed.Where(static volume => volume.CopyFor("") is null))

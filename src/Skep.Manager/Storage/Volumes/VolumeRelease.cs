@@ -38,15 +38,7 @@ internal static class VolumeRelease
             volume = PinTo(target, volume, pinned, found, now);
         }
         volume = new(volume) { Hold = null };
-        if (pinned is not null && VolumeFaults.HasHealthyReplica(tx, volume.Name, pinned))
-        {
-            // The stack's backups continue, because they take only a healthy member.
-            StoredVolumes.Put(tx, volume);
-        }
-        else
-        {
-            StoredVolumes.PutAndSuspendIfEmpty(tx, volume, "the volume was released");
-        }
+        StoredVolumes.PutAndSuspendIfEmpty(tx, volume, "the volume was released", VolumeReplicas.HasHealthyReplica(tx, volume.Name));
         return volume;
     }
 

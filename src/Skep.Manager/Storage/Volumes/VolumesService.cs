@@ -101,7 +101,7 @@ public sealed partial class VolumesService(
                 StoredVolume rest = copies
                     .Where((copy, i) => (failures[i] is null || request.Force) && !HasTask(tx, volume.Name, copy.NodeId))
                     .Aggregate(current, static (record, copy) => record.Without(copy.NodeId));
-                StoredVolumes.PutAndSuspendIfEmpty(tx, rest, "the volume was removed");
+                StoredVolumes.PutAndSuspendIfEmpty(tx, rest, "the volume was removed", VolumeReplicas.HasHealthyReplica(tx, volume.Name));
                 if (rest.Copies.Count == 0)
                 {
                     Disown(tx, volume.Name);

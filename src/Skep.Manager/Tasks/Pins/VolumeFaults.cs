@@ -3,7 +3,6 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Specs;
-using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 using Fault = Skep.V1.StoredVolumeCopy.Types.Fault;
@@ -80,28 +79,11 @@ internal static class VolumeFaults
         {
             return null;
         }
-        bool hasReplica = HasHealthyReplica(view, record.Name, copy);
+        bool hasReplica = VolumeReplicas.HasHealthyReplica(view, record.Name);
         string restore = hasReplica
             ? "No backup is needed, because the member copies what it lacks from a healthy one"
             : AdviseRestore(record, copy);
         return Describe(record.Name, copy, node, restore) with { HasHealthyReplica = hasReplica };
-    }
-
-    /// <summary>Whether a copy belongs to a slot of a service with replicated volumes, and another slot is healthy.</summary>
-    public static bool HasHealthyReplica(IStoreView view, string volume, StoredVolumeCopy copy)
-    {
-        List<Service> users = [.. copy.Services.Select(view.ByName<Service>).OfType<Service>()];
-        if (users is not [var service] || !SkepLabels.Of(service).HasReplicatedVolumes)
-        {
-            return false;
-        }
-        List<SwarmTask> members = [.. view.TasksByService(service.Id)];
-        return members.Exists(OwnsVolume) && members.Exists(task => !OwnsVolume(task) && IsHealthy(task, view.Get<Node>(task.NodeId)));
-
-        bool OwnsVolume(SwarmTask task) => LocalVolumes.OfSlot(task).Contains(volume);
-
-        bool IsHealthy(SwarmTask task, Node? node) => task.IsHealthy(node)
-            && LocalVolumes.OfSlot(task).All(name => StoredVolumes.Find(view, name)?.CopyOn(task.NodeId)?.Fault == Fault.None);
     }
 
     private static string AdviseRestore(StoredVolume record, StoredVolumeCopy copy)

@@ -83,6 +83,8 @@ services:
       start_period: 168h
     deploy:
       replicas: 2
+      placement:
+        constraints: [engine.labels.skep.version != 0.3.0] # it does not resolve the members' host names
       update_config: { order: start-first }
 
 networks:

@@ -75,6 +75,8 @@ services:
       test: [CMD, curl, -sS, --fail-with-body, "http://127.0.0.1:8009/primary"]
     deploy:
       replicas: 2
+      placement:
+        constraints: [engine.labels.skep.version != 0.3.0] # it does not resolve the members' host names
       update_config: { order: start-first }
 
 networks:

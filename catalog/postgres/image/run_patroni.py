@@ -27,6 +27,7 @@ def main():
         from patroni.__main__ import main as program
 
         rewind.guard()
+        strict_mode.wait_only_for_members()
         strict_mode.release_when_off()
 
         # Patroni would log this every two seconds.

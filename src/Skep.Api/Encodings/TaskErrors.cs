@@ -25,8 +25,10 @@ public static class TaskErrors
     /// <summary>The error of a RUNNING task that is being stopped as unhealthy, or has replicated volumes and failed a check.</summary>
     public const string CheckFailing = "its health check is failing; see the service's logs";
 
-    /// <summary>As <see cref="CheckFailing"/>, with its likely cause.</summary>
-    public const string CheckFailingOnFullDisk = $"the disk of its volume is full, and {CheckFailing}";
+    /// <summary>The likely cause why a task with replicated volumes has exited, or fails its check.</summary>
+    public const string VolumeFull = "the disk of its volume is full";
+
+    public const string CheckFailingOnFullDisk = $"{VolumeFull}, and {CheckFailing}";
 
     /// <summary>The advice in an error that only a restart of the container engine repairs.</summary>
     public const string RestartEngine = "restart the engine";
@@ -66,8 +68,7 @@ public static class TaskErrors
     public static bool IsFailingItsCheck(TaskStatus? status) =>
         status?.State == Docker.Swarmkit.V1.TaskState.Running && status.Err.Contains(CheckFailing, StringComparison.Ordinal);
 
-    public static bool IsFailingOnFullDisk(TaskStatus? status) =>
-        IsFailingItsCheck(status) && status!.Err.Contains(CheckFailingOnFullDisk, StringComparison.Ordinal);
+    public static bool HasFullVolume(TaskStatus? status) => status is not null && status.Err.Contains(VolumeFull, StringComparison.Ordinal);
 
     public static bool IsOutOfMemory(string error) => IsExit(error) && error.Contains($"): {OutOfMemory}", StringComparison.Ordinal);
 

@@ -123,6 +123,17 @@ internal sealed class CatalogCluster(LanCluster cluster, string[] client, ITestO
         "all is well", async () => (await Skep.CtlAsync("cluster", "status", "--check")).Exit == 0,
         async () => (await Skep.CtlAsync("cluster", "status")).Output);
 
+    /// <summary>Waits until the status has no problem but the members' earlier crashes, which it shows for ten minutes.</summary>
+    public Task UntilRecoveredAsync() => Wait.Until(
+        "all members are healthy",
+        async () =>
+        {
+            const string OnlyCrashes = @"_member \((\d)/\1\) is unstable[^$]*0 critical, 1 warning\s+warning +service \w+: (Crash|Ran out)";
+            Said status = await Skep.CtlAsync("cluster", "status", "--check");
+            return status.Exit == 0 || Regex.IsMatch(status.Output, OnlyCrashes);
+        },
+        async () => (await Skep.CtlAsync("cluster", "status")).Output);
+
     public async Task PowerOffAsync(LanNode node)
     {
         AskOtherThan(node);

@@ -16,6 +16,16 @@ public sealed class The_recovery_of_postgres(ITestOutputHelper output)
         os.kill(sql.fetchone()[0], int(sys.argv[1]))
         """;
 
+    private const string CommitBesideReceiver = """
+        import subprocess, tempfile
+        receiver = subprocess.Popen(["pg_receivewal", "-U", "replicator", "--synchronous", "-D", tempfile.mkdtemp()])
+        try:
+            subprocess.run(["psql", "-Xqc", "create table never_acknowledged ()"], timeout=8)
+        except subprocess.TimeoutExpired:
+            subprocess.run(["psql", "-XAtc", "select 'waiting', application_name, sync_state from pg_stat_replication"])
+        receiver.kill()
+        """;
+
     private const string WriteLog = "select count(pg_logical_emit_message(true, '', repeat('x', 1000000))) from generate_series(1, 100)";
     private const string CurrentReplicas = "select count(*) from pg_stat_replication where flush_lsn = pg_current_wal_lsn()";
     private const string Sigstop = "19";
@@ -29,6 +39,7 @@ public sealed class The_recovery_of_postgres(ITestOutputHelper output)
         await c.CtlAsync("catalog", "install", "postgres", "db");
         await c.QueryAsync("create table steps (name text primary key)");
 
+        await StepAsync(c, "only a backup tool receives the log", KillReplicasAsync);
         await StepAsync(c, "the disk of the primary is full", FillDiskAsync);
         await StepAsync(c, "all disks are full", FillAllDisksAsync);
         await StepAsync(c, "a replica hangs", FreezeReceiverAsync);
@@ -48,7 +59,7 @@ public sealed class The_recovery_of_postgres(ITestOutputHelper output)
 
         await step(c);
 
-        await c.UntilWellAsync();
+        await c.UntilRecoveredAsync();
         Assert.Equal(before, (await c.QueryAsync("select name from steps order by 1")).Lines);
     }
 
@@ -58,12 +69,26 @@ public sealed class The_recovery_of_postgres(ITestOutputHelper output)
         return (await c.Skep.RunningAsync("db_member")).Single(task => task.NodeId == node.Id);
     }
 
+    private static async Task KillReplicasAsync(CatalogCluster c)
+    {
+        SwarmTask primary = await FindPrimaryAsync(c);
+        LanNode[] replicas = [.. c.Lan.Nodes.Except([c.Lan.NodeOf(primary)])];
+        await c.KillMembersAsync("db", replicas);
+        await c.Lan.UntilPrintsAsync("critical .* 1 of 3 members are healthy", "cluster", "status");
+        await c.Lan.UntilAsync("no replica is connected", async () => (await c.QueryAsync("table pg_stat_replication")).Lines is []);
+
+        string printed = await c.ExecAsync(primary, "python3", "-c", CommitBesideReceiver);
+
+        Assert.Equal("waiting|pg_receivewal|async", printed.Trim());
+        await Task.WhenAll(replicas.Select(node => c.CtlAsync("node", "activate", node.Name)));
+    }
+
     private static async Task FillDiskAsync(CatalogCluster c)
     {
         SwarmTask primary = await FindPrimaryAsync(c);
         await VolumeDisk.FillAsync(c.Lan.NodeOf(primary));
 
-        await c.Lan.UntilPrintsAsync($"2 of 3 members are healthy. The disk of task db_member.{primary.Slot} on", "cluster", "status");
+        await c.Lan.UntilPrintsAsync($"2 of 3 members are healthy. The disk is full on {c.Lan.NodeOf(primary).Name}", "cluster", "status");
         await c.Lan.UntilAsync("another member takes writes", async () => (await FindPrimaryAsync(c)).Slot != primary.Slot);
         await c.QueryAsync("create table written_meanwhile ()");
         await VolumeDisk.FreeAsync(c.Lan.NodeOf(primary));
@@ -103,7 +128,7 @@ public sealed class The_recovery_of_postgres(ITestOutputHelper output)
             $"2 of 3 members are healthy. The health check of task db_member.{replica.Slot} on", "cluster", "status");
 
         await c.CtlAsync("exec", replica.Id, "python3", "-c", SignalReceiver, Sigcont);
-        await c.UntilWellAsync();
+        await c.UntilRecoveredAsync();
         Assert.Contains(await c.Skep.RunningAsync("db_member"), task => task.Id == replica.Id);
 
         await c.CtlAsync("exec", replica.Id, "python3", "-c", SignalReceiver, Sigstop);
@@ -152,7 +177,7 @@ public sealed class The_recovery_of_postgres(ITestOutputHelper output)
             await c.CtlAsync("exec", "db_member.1", "patronictl", "switchover", "--force", "--candidate", await ReplicaAsync(c, "sync"));
             await c.UntilReplicatingAsync();
         }
-        await c.UntilWellAsync();
+        await c.UntilRecoveredAsync();
         Assert.Contains("swarmctl catalog upgrade", await c.RefusalAsync("service", "scale", "db_member=1"));
         await c.CtlAsync("catalog", "upgrade", "db", "--set", "MEMBERS=1");
         await c.Skep.RunsAsync("db_member", 1);

@@ -29,6 +29,7 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
         print(urllib.request.urlopen("http://127.0.0.1:8009/primary", timeout=3).status)
         """;
 
+    private const string BreakLink = "redis.config_set('masterauth', 'wrong'); redis.client_kill_filter(_type='master')";
     private const string CountReplicas = "redis.incr('count'); print(redis.wait(2, 1500))";
 
     [Fact]
@@ -43,6 +44,7 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
 
         await RestoreBackupOfUpgradeAsync(c);
         await FreezeSentinelOfPrimaryAsync(c);
+        await BreakLinkOfReplicaAsync(c);
         await FillDiskOfPrimaryAsync(c);
         await FillDiskOfReplicaAsync(c);
         await CutOffPrimaryAsync(c);
@@ -80,15 +82,27 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
         await c.Lan.UntilAsync(
             "it is restarted", async () => (await c.Skep.CtlAsync("service", "logs", "cache_member")).Errors.Contains("Sentinel hangs"));
         await c.InRedisAsync("import servers; servers.sentinel.ping()");
-        await c.UntilWellAsync();
+        await c.UntilRecoveredAsync();
         Assert.Equal(primary, await WriteAsync(c, "after the restart of Sentinel"));
+    }
+
+    private static async Task BreakLinkOfReplicaAsync(CatalogCluster c)
+    {
+        LanNode primary = await WriteAsync(c, "before the broken link");
+        SwarmTask replica = (await c.Skep.RunningAsync("cache_member")).First(task => task.NodeId != primary.Id);
+
+        await c.ExecAsync(replica, CatalogCluster.PythonForRedis(BreakLink));
+
+        await c.Lan.UntilPrintsAsync($"The health check of task cache_member.{replica.Slot} on", "cluster", "status");
+        await c.Skep.RunsAsync("cache_member", 3, task => task.Id != replica.Id);
+        await c.UntilRecoveredAsync();
     }
 
     private static async Task FillDiskOfPrimaryAsync(CatalogCluster c)
     {
         LanNode primary = await WriteAsync(c, "before the full disk");
         await VolumeDisk.FillAsync(primary);
-        await c.Lan.UntilPrintsAsync($"2 of 3 members are healthy. The disk of task .* on {primary.Name} is full", "cluster", "status");
+        await c.Lan.UntilPrintsAsync($"2 of 3 members are healthy. The disk is full on {primary.Name}", "cluster", "status");
         Assert.Contains("volume is full", (await c.Skep.CtlAsync("service", "logs", "cache_member")).Errors);
 
         await c.InRedisAsync("redis.set('large', 'x' * 100000)");
@@ -102,14 +116,14 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
 
     private static async Task FillDiskOfReplicaAsync(CatalogCluster c)
     {
-        LanNode primary = await WriteAsync(c, "before the replica's full disk");
+        LanNode primary = await WriteAsync(c, "before the full disk of a replica");
         SwarmTask replica = (await c.Skep.RunningAsync("cache_member")).First(task => task.NodeId != primary.Id);
         await VolumeDisk.FillAsync(c.Lan.NodeOf(replica));
 
         await c.InRedisAsync("redis.set('large', 'y' * 100000)");
 
         await c.Skep.RunsAsync("cache_member", 2, task => task.Id != replica.Id);
-        await c.Lan.UntilPrintsAsync("lacks redundancy: 2 of 3 members are healthy", "cluster", "status");
+        await c.Lan.UntilPrintsAsync($"2 of 3 members are healthy. The disk is full on {c.Lan.NodeOf(replica).Name}", "cluster", "status");
         await VolumeDisk.FreeAsync(c.Lan.NodeOf(replica));
         await c.Skep.RunsAsync("cache_member", 3);
         await c.Lan.UntilAsync("both replicas are in sync", async () => (await c.InRedisAsync(CountReplicas)).Lines is ["2"]);
@@ -127,7 +141,7 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
         Assert.InRange(double.Parse(seconds, CultureInfo.InvariantCulture), 0, 7);
         await c.Lan.UntilPrintsAsync("lacks redundancy: 2 of 3 members are healthy", "cluster", "status");
         await primary.Machine.ReconnectAsync();
-        await c.UntilWellAsync();
+        await c.UntilRecoveredAsync();
         Assert.Equal("before the partition", await ReadAsync(c));
     }
 
@@ -143,7 +157,7 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
 
         Assert.Equal("before the power failure", await ReadAsync(c));
         await c.CtlAsync("node", "activate", lost.Name);
-        await c.UntilWellAsync();
+        await c.UntilRecoveredAsync();
     }
 
     private static async Task DeployExportAsync(CatalogCluster c)

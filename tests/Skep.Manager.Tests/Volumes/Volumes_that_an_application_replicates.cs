@@ -160,6 +160,58 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
         Assert.Empty(FindProblems());
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public async Task Keep_their_healthy_members_in_an_update_while_a_node_is_down(int lost)
+    {
+        Cluster.Set(_nodes[lost], NodeStatus.Types.State.Down);
+        string[] healthy = [.. Cluster.Running(Db).Where(task => task.NodeId != _nodes[lost]).Select(static task => task.Id)];
+
+        Cluster.Update(static spec => spec.Task.ForceUpdate++, Db);
+        await RunAsync();
+        Cluster.StartManager();
+        await RunAsync();
+
+        Assert.Empty(healthy.Except(Cluster.Running(Db).Select(static task => task.Id)));
+        Assert.Equal(UpdateStatus.Types.UpdateState.Updating, Cluster.Service(Db).UpdateStatus.State);
+        Cluster.Set(_nodes[lost], NodeStatus.Types.State.Ready);
+        await RunAsync();
+        Assert.Equal(3, Cluster.Running(Db).Count(static task => task.Spec.ForceUpdate == 1));
+    }
+
+    [Fact]
+    public async Task Are_updated_without_waiting_for_a_lost_member_that_the_update_removes()
+    {
+        Cluster.Set(_nodes[2], NodeStatus.Types.State.Down);
+
+        Cluster.Update(static spec => (spec.Replicated.Replicas, spec.Task.ForceUpdate) = (2, 1), Db);
+        await RunAsync();
+
+        Assert.Equal(2, Cluster.Running(Db).Count(static task => task.Spec.ForceUpdate == 1));
+    }
+
+    [Fact]
+    public async Task Are_updated_from_the_member_whose_check_is_failing()
+    {
+        Report(slot: 3, TaskErrors.CheckFailing);
+
+        Cluster.Update(static spec => spec.Task.ForceUpdate++, Db);
+        await RunAsync();
+
+        Assert.Equal([3ul, 1ul, 2ul], Cluster.Running(Db).OrderBy(static task => task.CreatedAt()).Select(static task => task.Slot));
+    }
+
+    [Fact]
+    public async Task Are_not_to_be_restored_when_a_node_is_lost_between_two_tasks()
+    {
+        Report(slot: 1, TaskErrors.Exit(1), TaskState.Failed);
+        Cluster.Set(_nodes[0], NodeStatus.Types.State.Down);
+        await RunAsync();
+
+        Assert.EndsWith($"swarmctl node rm --force {_nodes[0]}", Assert.Single(FindProblems()).Describe().Fix);
+    }
+
     [Fact]
     public void Name_the_node_whose_disk_is_full()
     {
@@ -167,8 +219,30 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
 
         ProblemText text = Assert.Single(FindProblems()).Describe();
 
-        Assert.EndsWith($"2 of 3 members are healthy. The disk of task db.2 on {_nodes[1]} is full", text.Summary);
-        Assert.StartsWith($"Free some space on {_nodes[1]}", text.Fix);
+        Assert.EndsWith($"2 of 3 members are healthy. The disk is full on {_nodes[1]}", text.Summary);
+        Assert.Equal($"Free disk space on {_nodes[1]}", text.Fix);
+    }
+
+    [Fact]
+    public void Name_the_full_disk_of_a_member_that_has_exited_until_it_runs_again()
+    {
+        Report(slot: 1, TaskErrors.Exit(1, TaskErrors.VolumeFull), TaskState.Failed);
+        Report(slot: 2, TaskErrors.CheckFailingOnFullDisk);
+        Cluster.Run(1);
+        Assert.EndsWith($"is full on {string.Join(", ", _nodes[..2].Order())}", Assert.Single(FindProblems()).Describe().Summary);
+
+        Cluster.RunUntilRunning(3, Db);
+
+        Assert.EndsWith($"is full on {_nodes[1]}", Assert.Single(FindProblems()).Describe().Summary);
+    }
+
+    [Fact]
+    public void Name_a_failing_check_rather_than_the_crash_of_another_member()
+    {
+        Report(slot: 1, TaskErrors.Exit(1), TaskState.Failed);
+        Report(slot: 2, TaskErrors.CheckFailing);
+
+        Assert.Contains("The health check of task db.2", Assert.Single(FindProblems()).Describe().Summary);
     }
 
     [Fact]
@@ -310,10 +384,10 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
 
     private SwarmTask Member(ulong slot) => Cluster.Running(Db).Single(task => task.Slot == slot);
 
-    private void Report(ulong slot, string error)
+    private void Report(ulong slot, string error, TaskState state = TaskState.Running)
     {
         SwarmTask task = Member(slot);
-        var status = new Docker.Swarmkit.V1.TaskStatus(task.Status) { Err = error, Timestamp = Cluster.Now.ToTimestamp() };
+        var status = new Docker.Swarmkit.V1.TaskStatus(task.Status) { State = state, Err = error, Timestamp = Cluster.Now.ToTimestamp() };
         Cluster.Write(tx => StatusChanges.Observe(tx, task.Id, new(task.NodeId, Cluster.Now), status, "manager", Cluster.Now));
     }
 

@@ -25,8 +25,20 @@ internal sealed class ContainerHealth(SwarmTask task, EngineServices services)
         container.Config?.Healthcheck?.Test is { Count: > 0 } test && test[0] != "NONE";
 
     /// <summary>The task's error while its check is failing. The check's own output may be confidential, so it stays out.</summary>
-    public static string DescribeFailure(ContainerInspectResponse container) =>
-        container.Mounts?.Any(IsFull) == true ? TaskErrors.CheckFailingOnFullDisk : TaskErrors.CheckFailing;
+    public string DescribeFailingCheck(ContainerInspectResponse container) =>
+        HasFullVolume(container) ? TaskErrors.CheckFailingOnFullDisk : TaskErrors.CheckFailing;
+
+    /// <summary>The error of a task that was stopped as unhealthy.</summary>
+    public string DescribeUnhealthy(ContainerInspectResponse container) =>
+        HasFullVolume(container) ? $"{TaskErrors.Unhealthy}: {TaskErrors.VolumeFull}" : TaskErrors.Unhealthy;
+
+    /// <summary>Why a container has exited; empty if that is unknown.</summary>
+    public string FindCauseOfExit(ContainerInspectResponse container) => container.State! switch
+    {
+        { OOMKilled: true } => TaskErrors.OutOfMemory,
+        _ when HasFullVolume(container) => TaskErrors.VolumeFull,
+        var state => state.Error,
+    };
 
     public bool IsInStartPeriod(ContainerInspectResponse container) => ComposeDefaults.HasStartPeriod(task)
         && services.Options.Time.GetUtcNow() - DateTimeOffset.Parse(container.State!.StartedAt, CultureInfo.InvariantCulture)
@@ -41,6 +53,9 @@ internal sealed class ContainerHealth(SwarmTask task, EngineServices services)
 
     /// <summary>A withdrawal is permanent, so the task must end even if it recovers before its stop signal.</summary>
     public void MarkUnhealthy() => services.UnhealthyMarks.Set(task.Id, services.Options.Time.GetUtcNow());
+
+    // The volumes of other tasks may be small on purpose, or on a file server that hangs.
+    private bool HasFullVolume(ContainerInspectResponse container) => IsMember && container.Mounts?.Any(IsFull) == true;
 
     private static bool IsFull(MountPoint mount)
     {

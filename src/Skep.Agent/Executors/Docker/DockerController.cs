@@ -230,8 +230,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
                     return;
                 }
 
-                string cause = container.State!.OOMKilled ? TaskErrors.OutOfMemory : container.State!.Error;
-                throw new TaskExitedException(code, cause, StatusOf(container));
+                throw new TaskExitedException(code, _health.FindCauseOfExit(container), StatusOf(container));
             }
 
             await KeepEngineApiAsync(container, ct);
@@ -239,10 +238,10 @@ internal sealed class DockerController : IController, IReachableController, IExe
             if (_health.IsUnhealthy(container))
             {
                 _health.MarkUnhealthy();
-                await _dependencies.ReportProblemAsync(TaskErrors.CheckFailing);
+                await _dependencies.ReportProblemAsync(_health.DescribeFailingCheck(container));
                 await (_dependencies.Network?.WithdrawAsync(ct) ?? Task.CompletedTask);
                 await ShutdownAsync(ct);
-                throw new TaskRejectedException(TaskErrors.Unhealthy);
+                throw new TaskRejectedException(_health.DescribeUnhealthy(container));
             }
 
             await _dependencies.ReportProblemAsync(FindProblem(inspection));
@@ -361,7 +360,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     {
         if (_health.IsFailingMember(inspection.Container))
         {
-            return ContainerHealth.DescribeFailure(inspection.Container!);
+            return _health.DescribeFailingCheck(inspection.Container!);
         }
 
         // A running task may still be of use, and an upgrade alone restarts nothing. So the user decides when it is replaced.

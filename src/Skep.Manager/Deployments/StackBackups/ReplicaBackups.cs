@@ -45,7 +45,7 @@ internal static class ReplicaBackups
     /// <summary>Whether the checks of all members fail for lack of space, which no failover ends.</summary>
     public static bool AreAllDisksFull(IStoreView view, Service service) => view.TasksByService(service.Id)
         .Where(static task => task.IsWanted() && TaskErrors.IsAlive(task.Status))
-        .All(static task => TaskErrors.IsFailingOnFullDisk(task.Status));
+        .All(static task => TaskErrors.HasFullVolume(task.Status));
 
     /// <summary>A chosen volume whose member is no longer healthy, so its files may be incomplete; null if there is none.</summary>
     public static string? FindUnhealthy(IStoreView view, StackBackupManifest manifest)

@@ -233,7 +233,8 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
                 + UserText.Count(nodes, "node");
             if (request.NodeId.Length == 0)
             {
-                throw Refusal.Precondition($"{problem}: add nodes, or restore with --node, and then lower the number of members");
+                throw Refusal.Precondition(
+                    $"{problem}: start the nodes that are down, add nodes, or restore with --node, and then lower the number of members");
             }
             planned.Plan.Warnings.Add(new SpecProblem
             {

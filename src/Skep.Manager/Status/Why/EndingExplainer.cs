@@ -52,11 +52,15 @@ internal static class EndingExplainer
             {
                 Kind = Reason.Types.Kind.Failed,
                 Summary = $"it failed on {where}{ExitOf(status)}: {text}",
-                Mend = TaskErrors.IsOutOfMemory(text) ? MemoryRemedy(task, where, serviceName)
-                    : TaskErrors.IsUnhealthy(text)
-                    ? "Fix what its health check reports, or allow more time with --health-start-period or --health-retries. "
-                        + $"See its output: swarmctl service logs {serviceName}"
-                    : $"See its output: swarmctl service logs {serviceName}",
+                Mend = text switch
+                {
+                    _ when TaskErrors.IsOutOfMemory(text) => MemoryRemedy(task, where, serviceName),
+                    _ when TaskErrors.HasFullVolume(status) => $"Free disk space on {where}.",
+                    _ when TaskErrors.IsUnhealthy(text) =>
+                        "Fix what its health check reports, or allow more time with --health-start-period or --health-retries. "
+                        + $"See its output: swarmctl service logs {serviceName}",
+                    _ => $"See its output: swarmctl service logs {serviceName}",
+                },
                 FailedTaskId = task.Id,
             },
             TaskState.Orphaned => new()

@@ -32,14 +32,12 @@ internal static class Headline
         };
     }
 
-    private static string Impaired(ServiceDigest service, SwarmTask task, WhySnapshot cluster)
+    public static string Impaired(ServiceDigest service, SwarmTask task, WhySnapshot cluster)
     {
         string node = cluster.NodeOf(task) is { } found ? NodeNames.Of(found) : task.NodeId;
         string cause = task.Status switch
         {
             var status when TaskErrors.IsEngineUnresponsive(status.Err) => $"The container engine on {node} does not respond",
-            var status when TaskErrors.IsFailingOnFullDisk(status) =>
-                $"The disk of task {ObjectNames.ServiceAndSlot(task)} on {node} is full",
             var status when TaskErrors.IsFailingItsCheck(status) =>
                 $"The health check of task {ObjectNames.ServiceAndSlot(task)} on {node} is failing",
             _ => $"Node {node} reports a problem with task {ObjectNames.ServiceAndSlot(task)}",

@@ -26,32 +26,32 @@ internal static class Redundancy
         {
             return cause;
         }
-        bool isFailingItsCheck = TaskErrors.IsFailingItsCheck(service.Cause?.Status);
+        SwarmTask[] members = cluster.TasksOf(service.Service.Id);
         if (wanted == 1)
         {
-            return isFailingItsCheck ? cause with { Severity = ProblemSeverity.Critical } : cause;
+            ProblemSeverity ofOnlyMember = FindFailingCheck(members, cluster) is null ? cause.Severity : ProblemSeverity.Critical;
+            return cause with { Severity = ofOnlyMember, Describe = () => WithPresentCause(cause.Describe(), service, cluster) };
         }
         ProblemSeverity severity = Problem.CriticalIf(healthy < 2 || cause.Severity == ProblemSeverity.Critical);
         return cause with { Severity = severity, AlertAfter = cause.AlertAfter ?? Delay, Describe = Describe };
 
         ProblemText Describe()
         {
-            ProblemText text = cause.Describe();
-            Node? down = FindDownNode(cluster.TasksOf(service.Service.Id), cluster);
-            string logs = $"The members' logs say what they wait for: swarmctl service logs {service.Name}";
+            ProblemText text = WithPresentCause(cause.Describe(), service, cluster);
+            Node? down = FindDownNode(members, cluster);
             if (healthy == 0)
             {
+                string[] steps = [down is null ? text.Fix.TrimEnd('.') : $"Start {NodeNames.Of(down)}", AdviseLogs(service)];
                 return text with
                 {
                     Summary = $"It is down: none of its {wanted} members is healthy. {text.Summary}",
-                    Fix = down is null ? $"{logs}. {text.Fix}" : $"Start {NodeNames.Of(down)}. {logs}",
+                    Fix = string.Join(". ", steps.Distinct()),
                 };
             }
-            string fix = isFailingItsCheck && !TaskErrors.IsFailingOnFullDisk(service.Cause?.Status) ? logs : text.Fix;
             return text with
             {
                 Summary = $"Its data lacks redundancy: {healthy} of {wanted} members are healthy. {text.Summary}",
-                Fix = down is null ? fix : AdviceFor(down),
+                Fix = down is null ? text.Fix : AdviceFor(down),
             };
         }
     }
@@ -79,6 +79,35 @@ internal static class Redundancy
         }
     }
 
+    // The service's own text may be about earlier crashes of another member.
+    private static ProblemText WithPresentCause(ProblemText text, ServiceDigest service, WhySnapshot cluster)
+    {
+        SwarmTask[] members = cluster.TasksOf(service.Service.Id);
+        if (UserText.List(FindFullDisks(members, cluster)) is { Length: > 0 } nodes)
+        {
+            return text with { Summary = $"The disk is full on {nodes}", Fix = $"Free disk space on {nodes}" };
+        }
+        return FindFailingCheck(members, cluster) is { } failing && service.State != ServiceRow.Types.State.Paused
+            ? text with { Summary = Headline.Impaired(service, failing, cluster), Fix = AdviseLogs(service) }
+            : text;
+    }
+
+    // A member that is starting has reported nothing yet, so its predecessor counts.
+    private static IEnumerable<string> FindFullDisks(SwarmTask[] members, WhySnapshot cluster) =>
+        from slot in members.GroupBy(static task => task.Slot)
+        let last = slot.Where(static task => task.Observed() >= TaskState.Running).MaxBy(static task => task.CreatedAt())
+        where slot.Any(static task => task.IsWanted()) && TaskErrors.HasFullVolume(last?.Status)
+        let node = cluster.NodeOf(last!)
+        where !TaskFacts.IsUnreachable(node)
+        orderby NodeNames.Of(node!)
+        select NodeNames.Of(node!);
+
+    private static SwarmTask? FindFailingCheck(SwarmTask[] members, WhySnapshot cluster) => members.FirstOrDefault(
+        task => task.IsWanted() && TaskErrors.IsFailingItsCheck(task.Status) && !TaskFacts.IsUnreachable(cluster.NodeOf(task)));
+
+    private static string AdviseLogs(ServiceDigest service) =>
+        $"The members' logs say what they wait for: swarmctl service logs {service.Name}";
+
     private static string AdviceFor(Node node)
     {
         string name = NodeNames.Of(node);
@@ -89,6 +118,10 @@ internal static class Redundancy
     }
 
     private static Node? FindDownNode(IEnumerable<SwarmTask> tasks, WhySnapshot cluster) => tasks
-        .Where(static task => task.IsWanted()).Select(cluster.NodeOf).OfType<Node>()
+        .Where(static task => task.IsWanted()).Select(task => cluster.NodeOf(task) ?? NodeOfVolumes(task, cluster)).OfType<Node>()
         .FirstOrDefault(TaskFacts.IsUnreachable);
+
+    // In an update, the task that had the node may have been stopped already.
+    private static Node? NodeOfVolumes(SwarmTask task, WhySnapshot cluster) =>
+        cluster.VolumesOf(task).Held is [var held, ..] ? cluster.Nodes.FirstOrDefault(node => node.Id == held.NodeId) : null;
 }

@@ -190,9 +190,9 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
 
     private static string AdviceForNode(SwarmTask task, string node)
     {
-        if (TaskErrors.IsFailingOnFullDisk(task.Status))
+        if (TaskErrors.HasFullVolume(task.Status))
         {
-            return $"Free some space on {node}, or enlarge its disk";
+            return $"Free disk space on {node}";
         }
         bool mayHaveToStay = task.Spec?.Placement?.Constraints.Count > 0 || LocalVolumes.MountsAny(task.Spec);
         return mayHaveToStay ? $"Fix that on {node}" : $"Fix that on {node}, or move its tasks: swarmctl node drain {node}";

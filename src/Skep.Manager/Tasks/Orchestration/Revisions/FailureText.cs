@@ -21,6 +21,7 @@ internal static class FailureText
             TaskState.Rejected => $"Rejected by its node{times}",
             _ when TaskErrors.NeverStarted(status) => $"Failed to start{times}",
             _ when TaskErrors.IsOutOfMemory(status.Err) => $"Ran out of memory{times}",
+            _ when TaskErrors.HasFullVolume(status) => $"Ran out of disk space{times}",
             _ when TaskErrors.IsUnhealthy(status.Err) => $"Failed its health check{times}",
             _ => $"Crashed{times}{(status.Container is { ExitCode: not 0 and int code } ? $", exit {code}" : "")}",
         };

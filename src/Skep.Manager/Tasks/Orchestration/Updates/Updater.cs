@@ -96,18 +96,30 @@ internal sealed class Updater
         }
 
         // A slot that no node has capacity for may hold the update up for long, so it comes last.
+        bool waitsForMember = false;
         foreach (Slot slot in _working.Count < _settings.Parallelism ? dirty.OrderBy(IsUnplaceable) : Enumerable.Empty<Slot>())
         {
             if (_working.Count >= _settings.Parallelism)
             {
                 break;
             }
-            if (!_working.ContainsKey(slot.Key) && _done.Add(slot.Key))
+            if (_done.Contains(slot.Key))
             {
-                _working.Add(slot.Key, UpdatedSlot.Begin(plan, slot, _settings, _created));
+                continue;
             }
+            if (MemberUpdates.MustWait(plan, slot, slots.Values))
+            {
+                waitsForMember = true;
+                continue;
+            }
+            _done.Add(slot.Key);
+            _working.Add(slot.Key, UpdatedSlot.Begin(plan, slot, _settings, _created));
         }
-        if (_working.Count == 0 && plan.Queued == 0)
+        if (waitsForMember)
+        {
+            plan.Wake(plan.Now + MemberUpdates.CheckInterval);
+        }
+        else if (_working.Count == 0 && plan.Queued == 0)
         {
             Monitor(plan);
         }

@@ -128,7 +128,8 @@ internal sealed class CatalogCluster(LanCluster cluster, string[] client, ITestO
         "all members are healthy",
         async () =>
         {
-            const string OnlyCrashes = @"_member \((\d)/\1\) is unstable[^$]*0 critical, 1 warning\s+warning +service \w+: (Crash|Ran out)";
+            const string OnlyCrashes =
+                @"_member \((\d)/\1\) is unstable[^$]*0 critical, 1 warning\s+warning +service \w+: (Crashed|Exited|Ran out)";
             Said status = await Skep.CtlAsync("cluster", "status", "--check");
             return status.Exit == 0 || Regex.IsMatch(status.Output, OnlyCrashes);
         },

@@ -54,8 +54,8 @@ internal sealed class ContainerHealth(SwarmTask task, EngineServices services)
     /// <summary>A withdrawal is permanent, so the task must end even if it recovers before its stop signal.</summary>
     public void MarkUnhealthy() => services.UnhealthyMarks.Set(task.Id, services.Options.Time.GetUtcNow());
 
-    // The volumes of other tasks may be small on purpose, or on a file server that hangs.
-    private bool HasFullVolume(ContainerInspectResponse container) => IsMember && container.Mounts?.Any(IsFull) == true;
+    /// <summary>Only for members. The volumes of other tasks may be small on purpose, or on a file server that hangs.</summary>
+    public bool HasFullVolume(ContainerInspectResponse container) => IsMember && container.Mounts?.Any(IsFull) == true;
 
     private static bool IsFull(MountPoint mount)
     {

@@ -183,7 +183,9 @@ internal sealed class DockerController : IController, IReachableController, IExe
                     throw new TaskTemporaryException(TaskErrors.NotHealthyYet);
                 case "unhealthy":
                     await ShutdownAsync(ct);
-                    throw new TaskRejectedException(TaskErrors.Unhealthy);
+                    throw new TaskRejectedException(_health.DescribeUnhealthy(container));
+                case "starting" when _health.HasFullVolume(container):
+                    throw new TaskTemporaryException(TaskErrors.VolumeFull);
             }
 
             await _watch.NextAsync(inspection, ct);

@@ -92,10 +92,11 @@ internal static class Redundancy
             : text;
     }
 
-    // A member that is starting has reported nothing yet, so its predecessor counts.
+    // A member that is starting may have reported nothing yet, and then its predecessor counts.
     private static IEnumerable<string> FindFullDisks(SwarmTask[] members, WhySnapshot cluster) =>
         from slot in members.GroupBy(static task => task.Slot)
-        let last = slot.Where(static task => task.Observed() >= TaskState.Running).MaxBy(static task => task.CreatedAt())
+        let last = slot.Where(static task => task.Observed() >= TaskState.Running || TaskErrors.HasFullVolume(task.Status))
+            .MaxBy(static task => task.CreatedAt())
         where slot.Any(static task => task.IsWanted()) && TaskErrors.HasFullVolume(last?.Status)
         let node = cluster.NodeOf(last!)
         where !TaskFacts.IsUnreachable(node)

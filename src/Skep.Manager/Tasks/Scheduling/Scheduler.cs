@@ -7,6 +7,7 @@ using Skep.Api;
 using Skep.Manager.Loops;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Pins;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 
@@ -210,9 +211,14 @@ internal sealed partial class Scheduler(
             _preempted++;
             LogPreempted(Logger, ObjectNames.ServiceAndSlot(decision.Task), ObjectNames.ServiceAndSlot(decision.PreemptedFor!));
         }
-        forVolumes.ForEach(d => LogWaitsForVolume(Logger, ObjectNames.ServiceAndSlot(d.Task), d.Volume!.Summary, d.Volume.Advice));
+        forVolumes.ForEach(d => LogWaitsForVolume(Logger, ObjectNames.ServiceAndSlot(d.Task), d.Volume!.Summary, AdviceFor(d)));
         LogRound(Logger, decisions.Count, stale.Count, decidingMs);
     }
+
+    // A restore would discard what the other members have, and only the explanation knows whether they are healthy.
+    private static string AdviceFor(Decision waiting) => SkepLabels.Of(waiting.Task).HasReplicatedVolumes
+        ? $"See swarmctl service why {waiting.Task.ServiceAnnotations.Name}"
+        : waiting.Volume!.Advice;
 
     [LoggerMessage(
         EventId = 1111,

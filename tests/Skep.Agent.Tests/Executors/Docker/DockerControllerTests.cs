@@ -166,28 +166,34 @@ public sealed class DockerControllerTests(EngineFixture fixture)
         Assert.Equal(TaskErrors.CheckFailing, run.Files.Problem); // for the time that the stop takes
     }
 
-    [Theory]
-    [InlineData("1g", TaskErrors.CheckFailing)]
-    [InlineData("1m", TaskErrors.CheckFailingOnFullDisk)]
-    public async Task A_task_with_replicated_volumes_reports_a_failing_check_while_it_has_retries_left(string freeSpace, string problem)
+    [Fact]
+    public async Task A_task_with_replicated_volumes_reports_a_full_disk_while_it_starts()
     {
         await using DockerRun run = await NewRunAsync();
-        SwarmTask task = Shell("sleep 1000", Healthy("test ! -e /sick"));
-        task.Spec.Container.Healthcheck.Retries = 10_000;
-        var disk = new Driver { Name = "local", Options = { ["type"] = "tmpfs", ["device"] = "tmpfs", ["o"] = $"size={freeSpace}" } };
-        task.Spec.Container.Mounts.Add(
-            new Mount { Type = Mount.Types.Type.Volume, Target = "/data", VolumeOptions = new() { DriverConfig = disk } });
-        task.ServiceAnnotations.Labels["skep.replicated"] = "true";
-        task.SpecVersion = SkepLabels.SpecVersionOf(new() { Annotations = task.ServiceAnnotations }, null, 0, SkepLabels.Level);
+        IController controller = run.Controller(Member(check: "false", diskSize: "1m"));
+        await controller.PrepareAsync(Within());
+
+        TaskTemporaryException waiting = await Assert.ThrowsAsync<TaskTemporaryException>(() => controller.StartAsync(Within()));
+
+        Assert.Equal(TaskErrors.VolumeFull, waiting.Message);
+    }
+
+    [Fact]
+    public async Task A_task_with_replicated_volumes_reports_a_failing_check_while_it_has_retries_left()
+    {
+        await using DockerRun run = await NewRunAsync();
+        SwarmTask task = Member(check: "test ! -e /data/sick", diskSize: "65m");
         IController controller = run.Controller(task);
         await controller.PrepareAsync(Within());
         await controller.StartAsync(Within());
-        string sick = $"/proc/{(await controller.GetContainerStatusAsync(Within()))!.Pid}/root/sick";
+        string sick = $"/proc/{(await controller.GetContainerStatusAsync(Within()))!.Pid}/root/data/sick";
         using var watching = new CancellationTokenSource();
         Task end = controller.WaitAsync(watching.Token);
 
         await File.WriteAllTextAsync(sick, "", Within());
-        await Poll.UntilAsync("the failure is reported", () => run.Files.Problem == problem);
+        await Poll.UntilAsync("the failure is reported", () => run.Files.Problem == TaskErrors.CheckFailing);
+        await File.WriteAllBytesAsync(sick, new byte[2 << 20], Within());
+        await Poll.UntilAsync("the full disk is reported", () => run.Files.Problem == TaskErrors.CheckFailingOnFullDisk);
         File.Delete(sick);
         await Poll.UntilAsync("the recovery is reported", () => run.Files.Problem == "");
 
@@ -274,4 +280,16 @@ public sealed class DockerControllerTests(EngineFixture fixture)
         Retries = 2,
         StartPeriod = new() { Seconds = 10 },
     };
+
+    private static SwarmTask Member(string check, string diskSize)
+    {
+        SwarmTask task = Shell("sleep 1000", Healthy(check));
+        task.Spec.Container.Healthcheck.Retries = 10_000;
+        var disk = new Driver { Name = "local", Options = { ["type"] = "tmpfs", ["device"] = "tmpfs", ["o"] = $"size={diskSize}" } };
+        task.Spec.Container.Mounts.Add(
+            new Mount { Type = Mount.Types.Type.Volume, Target = "/data", VolumeOptions = new() { DriverConfig = disk } });
+        task.ServiceAnnotations.Labels["skep.replicated"] = "true";
+        task.SpecVersion = SkepLabels.SpecVersionOf(new() { Annotations = task.ServiceAnnotations }, null, 0, SkepLabels.Level);
+        return task;
+    }
 }

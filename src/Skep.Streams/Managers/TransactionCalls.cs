@@ -11,6 +11,8 @@ namespace Skep.Streams.Managers;
 internal sealed class TransactionCalls(
     TransactionCoordinator coordinator, GroupCoordinator groups, Func<StreamsMetadata> metadata, AccessGuard guard)
 {
+    private const short LastOffsetCommitOfKafkaJs = 1;
+
     /// <summary>Handles a request; null if it belongs to another API.</summary>
     public async Task<ReadOnlyMemory<byte>?> HandleAsync(KafkaCall call)
     {
@@ -135,6 +137,11 @@ internal sealed class TransactionCalls(
         {
             short error = command.Offsets.CalculateSize() > TransactionLimits.MaxStateBytes ? KafkaError.InvalidCommitOffsetSize
                 : ForVersion(call, await groups.IfMemberAsync(request, () => coordinator.AddOffsetsAsync(command)));
+            if (error == TransactionRules.MayBeLate && call.ApiVersion <= LastOffsetCommitOfKafkaJs)
+            {
+                // This is the only error after which kafkajs repeats the request.
+                error = KafkaError.UnknownTopicOrPartition;
+            }
             Array.ForEach(valid, p => p.ErrorCode = error);
         }
 

@@ -21,7 +21,8 @@ async function write(producer, value, offset) {
 
 const [first, second] = [await connect(), await connect()]
 await (await write(first, 'one', '1')).commit()
-await (await write(first, 'aborted', '2')).abort()
+// kafkajs asks random brokers, so only some offsets arrive on a connection that has not seen the last abort.
+for (let round = 0; round < 40; round++) await (await write(first, 'aborted', '2')).abort()
 const fenced = await write(first, 'fenced', '3')
 await (await write(second, 'two', '4')).commit()
 await (await write(second, 'aborted', '5')).abort()

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Skep.DataPlane.Buffers;
 
 /// <summary>
-/// The header of a packet buffer: the first cache line of DPDK's <c>struct rte_mbuf</c> (22.11, rte_mbuf_core.h, with physical addresses,
+/// The header of a packet buffer: the first cache line of DPDK's <c>struct rte_mbuf</c> (rte_mbuf_core.h, with physical addresses,
 /// as Debian builds it). So DPDK's drivers can use these buffers directly.
 /// </summary>
 [StructLayout(LayoutKind.Explicit, Size = SizeBytes)]

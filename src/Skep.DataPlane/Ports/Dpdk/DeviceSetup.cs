@@ -58,7 +58,7 @@ internal static unsafe class DeviceSetup
     {
         var info = new EthDeviceInfo();
         Check(Eth.Info(port, &info), $"the capabilities of '{name}' cannot be read");
-        int queues = pools.Count, max = Math.Min(info.MaxReceiveQueues, info.MaxSendQueues);
+        int queues = pools.Count, max = EthDeviceInfo.MaxQueues(&info, DpdkLibraries.Offsets);
         if (queues > max)
         {
             throw new IOException($"'{name}' supports {max} queues in each direction, but {queues} were requested");

@@ -3,51 +3,75 @@ using Skep.DataPlane.Ports.Dpdk.Native;
 
 namespace Skep.DataPlane.Ports.Dpdk;
 
-/// <summary>
-/// DPDK's libraries on this machine. The layout of its structures belongs to its binary interface, whose number stays the same for a year
-/// (it is the suffix of the libraries): 23 means 22.11, 23.03 and 23.07.
-/// </summary>
-internal static class DpdkLibraries
+/// <summary>Loads the newest supported release of DPDK that this machine has, and binds all imports to it.</summary>
+internal static unsafe class DpdkLibraries
 {
-    private const string Expected = "DPDK 22.11 (ABI 23)";
-    private const string HowToGet = "'apt-get install dpdk librte-meta-net librte-meta-mempool' installs it on Debian 12";
-    private static readonly string[] Versions = ["DPDK 22.11", "DPDK 23.03", "DPDK 23.07"];
-    private static readonly string[] Needed = [Eal.Library, Eth.Library, "librte_mbuf.so.23", "librte_mempool.so.23"];
+    /// <summary>The library name of all imports.</summary>
+    public const string Name = "dpdk";
 
-    /// <summary>Returns the installed version, such as <c>DPDK 22.11.11</c>.</summary>
+    // It depends on the other libraries that are used, so dlsym(3) finds their symbols through it.
+    private const string Ethdev = "librte_ethdev.so";
+    private const string HowToGet = "'apt-get install dpdk librte-meta-net librte-meta-mempool' installs it on Debian and Ubuntu";
+
+    private static readonly Lock Gate = new();
+    private static Loaded? _s_loaded;
+
+    /// <summary>The offsets of the release that was loaded.</summary>
+    public static EthOffsets Offsets => Current.Release.Offsets;
+
+    private static string Expected => $"one of DPDK {string.Join(", ", DpdkRelease.All.Reverse().Select(static r => r.Versions[0]))}";
+
+    private static Loaded Current
+    {
+        get
+        {
+            lock (Gate)
+            {
+                if (_s_loaded is null)
+                {
+                    Loaded loaded = _s_loaded = Load(Ethdev, Directories());
+                    NativeLibrary.SetDllImportResolver(typeof(DpdkLibraries).Assembly, (name, _, _) => name == Name ? loaded.Handle : 0);
+                }
+                return _s_loaded;
+            }
+        }
+    }
+
+    /// <summary>Returns the installed version, such as <c>DPDK 24.11.3</c>. Call it before any import.</summary>
     /// <exception cref="IOException">
     /// DPDK is not installed, or has another version; the message says what was expected and found.
     /// </exception>
-    public static unsafe string Require()
+    public static string Require() => Current.Version;
+
+    /// <summary>The address of a function or variable. Of a thread-local variable, it is the calling thread's instance.</summary>
+    public static nint Export(string symbol) => NativeLibrary.GetExport(Current.Handle, symbol);
+
+    /// <param name="library">Its name or path, without the number of the binary interface.</param>
+    /// <param name="directories">Where to look for other versions, for the error.</param>
+    internal static Loaded Load(string library, IEnumerable<string> directories)
     {
-        foreach (string library in Needed)
+        foreach (DpdkRelease release in DpdkRelease.All)
         {
-            Require(library, Directories);
+            if (NativeLibrary.TryLoad($"{library}.{release.Abi}", typeof(DpdkLibraries).Assembly, null, out nint handle))
+            {
+                var readVersion = (delegate* unmanaged<nint>)NativeLibrary.GetExport(handle, "rte_version");
+                string version = Marshal.PtrToStringUTF8(readVersion()) ?? "";
+                return release.Includes(version)
+                    ? new Loaded(handle, release, version)
+                    : throw new IOException($"{library}.{release.Abi} is {version}, but swarmd requires {Expected}");
+            }
         }
-        string version = Marshal.PtrToStringUTF8((nint)Eal.Version()) ?? "";
-        return Array.Exists(Versions, v => version.StartsWith(v, StringComparison.Ordinal))
-            ? version
-            : throw new IOException($"{Eal.Library} is {version}, but swarmd requires {Expected}");
+        string[] others =
+        [
+            .. directories.Where(Directory.Exists).SelectMany(d => Directory.GetFiles(d, Path.GetFileName(library) + ".*"))
+                .Order(StringComparer.Ordinal),
+        ];
+        string found = others.Length == 0 ? "none" : string.Join(", ", others);
+        throw new IOException($"{library} cannot be loaded: expected {Expected}, found {found}; {HowToGet}");
     }
 
-    /// <summary>Checks that a library is available.</summary>
-    public static void Require(string library, IReadOnlyList<string> directories)
-    {
-        if (NativeLibrary.TryLoad(library, typeof(Eal).Assembly, null, out _))
-        {
-            return;
-        }
-        string stem = library[..(library.IndexOf(".so", StringComparison.Ordinal) + 3)];
-        List<string> others = [.. directories.Where(Directory.Exists).SelectMany(f => Directory.GetFiles(f, stem + ".*")).Order(
-            StringComparer.Ordinal)];
-        throw new IOException(
-            $"{library} cannot be loaded: expected {Expected}, found "
-            + $"{(others.Count == 0 ? $"no {stem} at all" : string.Join(", ", others))}; {HowToGet}");
-    }
+    private static IEnumerable<string> Directories() => ((string[])["/usr/lib", "/usr/local/lib", "/usr/lib64"]).Where(Directory.Exists)
+        .SelectMany(static parent => Directory.GetDirectories(parent, "*-linux-gnu").Prepend(parent));
 
-    private static string[] Directories =>
-        ["/usr/lib", "/usr/local/lib", "/usr/lib64", .. Directory.Exists("/usr/lib")
-            ? Directory.GetDirectories("/usr/lib", "*-linux-gnu")
-            : [],
-            .. Directory.Exists("/usr/local/lib") ? Directory.GetDirectories("/usr/local/lib", "*-linux-gnu") : []];
+    internal sealed record Loaded(nint Handle, DpdkRelease Release, string Version);
 }

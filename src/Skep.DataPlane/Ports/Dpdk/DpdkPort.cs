@@ -25,7 +25,7 @@ public sealed unsafe class DpdkPort : IPort
     private readonly bool _isShort;
     private readonly bool _isPlain;
     private readonly bool _ownsDevice;
-    private readonly EthOps* _ops;
+    private readonly EthBurst _receive, _send;
     private bool _entered;
     private bool _disposed;
 
@@ -45,7 +45,7 @@ public sealed unsafe class DpdkPort : IPort
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)queue, (uint)device.Pools.Count, nameof(queue));
         (Device, _queue, _pool) = (device, queue, device.Pools[queue]);
-        _ops = Eth.Ops(device.Port);
+        (_receive, _send) = (EthBurst.ForReceiving(device.Port), EthBurst.ForSending(device.Port));
         _isShort = ShortBursts.Contains(device.Driver);
         _isPlain = device.Driver == MakesPlainFrames;
         Name = device.Pools.Count == 1 ? device.Name : $"{device.Name}/{queue}";
@@ -76,7 +76,7 @@ public sealed unsafe class DpdkPort : IPort
         fixed (Packet* packets = burst)
         {
             int asked = Math.Min(burst.Length, MaxBurst);
-            int got = _isShort ? EthOps.ReceiveShort(_ops, _queue, packets, asked) : EthOps.Receive(_ops, _queue, packets, asked);
+            int got = _isShort ? _receive.CallShort(_queue, packets, asked) : _receive.Call(_queue, packets, asked);
             int count = _isPlain ? got : Mbuf.CountUsual(packets, got);
             if (count < got)
             {
@@ -98,7 +98,7 @@ public sealed unsafe class DpdkPort : IPort
         fixed (Packet* packets = burst)
         {
             int count = Math.Min(burst.Length, MaxBurst);
-            int sent = _isShort ? EthOps.SendShort(_ops, _queue, packets, count) : EthOps.Send(_ops, _queue, packets, count);
+            int sent = _isShort ? _send.CallShort(_queue, packets, count) : _send.Call(_queue, packets, count);
             Counters.Sent += sent;
             return sent;
         }

@@ -37,7 +37,7 @@ internal static unsafe partial class DpdkThread
     private static uint MakeKey()
     {
         uint key;
-        nint unregister = NativeLibrary.GetExport(NativeLibrary.Load(Eal.Library), "rte_thread_unregister");
+        nint unregister = DpdkLibraries.Export("rte_thread_unregister");
         return CreateKey(&key, unregister) == 0 ? key : throw new IOException("no thread-specific key is available");
     }
 

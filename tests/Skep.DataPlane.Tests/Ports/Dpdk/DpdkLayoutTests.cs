@@ -7,7 +7,10 @@ using Skep.DataPlane.Ports.Dpdk.Native;
 
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
-/// <summary>Our structures beside those of DPDK's headers, as the C compiler lays them out.</summary>
+/// <summary>
+/// Our structures beside those of DPDK's headers, as the C compiler lays them out. It uses the installed headers, or those in the directory
+/// SKEP_DPDK_HEADERS.
+/// </summary>
 [Needs(Need.Root, "dpdk-dev", "gcc")]
 public sealed class DpdkLayoutTests
 {
@@ -23,16 +26,7 @@ public sealed class DpdkLayoutTests
         (typeof(MempoolCache), "rte_mempool_cache", [("Size", "size"), ("FlushThreshold", "flushthresh"), ("Length", "len")]),
         (typeof(MempoolOps), "rte_mempool_ops", [("Name", "name"), ("Enqueue", "enqueue"), ("Dequeue", "dequeue")]),
         (typeof(MempoolOpsTable), "rte_mempool_ops_table", [("Count", "num_ops")]),
-        (typeof(EthOps), "rte_eth_fp_ops",
-        [
-            ("ReceiveBurst", "rx_pkt_burst"),
-            ("ReceiveQueues", "rxq.data"),
-            ("SendBurst", "tx_pkt_burst"),
-            ("SendQueues", "txq.data"),
-        ]),
-        (typeof(EthDeviceInfo), "rte_eth_dev_info",
-            [("DriverName", "driver_name"), (
-                "MaxReceiveQueues", "max_rx_queues"), ("MaxSendQueues", "max_tx_queues"), ("RssTypes", "flow_type_rss_offloads")]),
+        (typeof(EthDeviceInfo), "rte_eth_dev_info", [("DriverName", "driver_name"), ("RssTypes", "flow_type_rss_offloads")]),
         (typeof(EthConfig), "rte_eth_conf", [("ReceiveMode", "rxmode.mq_mode"), ("RssTypes", "rx_adv_conf.rss_conf.rss_hf")]),
         (typeof(EthLink), "rte_eth_link", [("SpeedMbps", "link_speed")]),
         (typeof(EthStats), "rte_eth_stats",
@@ -45,7 +39,8 @@ public sealed class DpdkLayoutTests
     [
         ("sizeof(struct rte_mbuf)", Mbuf.SizeBytes),
         ("offsetof(struct rte_mbuf, next)", Mbuf.NextOffset),
-        ("offsetof(struct rte_mbuf, cacheline1)", BufferHeader.SizeBytes),
+        ("offsetof(struct rte_mbuf, pool) + sizeof(void *)", BufferHeader.SizeBytes),
+        ("RTE_MBUF_F_RX_VLAN_STRIPPED", Mbuf.TagTakenOff),
         ("RTE_PKTMBUF_HEADROOM", Mbuf.HeadroomBytes),
         ("RTE_MBUF_F_INDIRECT | RTE_MBUF_F_EXTERNAL", Mbuf.Attached),
         ("sizeof(struct rte_mempool_cache)", (ulong)MempoolCache.SizeBytes),
@@ -53,11 +48,13 @@ public sealed class DpdkLayoutTests
         ("RTE_MEMPOOL_CACHE_MAX_SIZE", MempoolCache.MaxSize),
         ("sizeof(struct rte_mempool_ops)", 128),
         ("offsetof(struct rte_mempool_ops_table, ops)", (ulong)MempoolOpsTable.FirstOffset),
-        ("sizeof(struct rte_eth_fp_ops)", EthOps.SizeBytes),
+        ("sizeof(struct rte_eth_fp_ops)", EthBurst.OpsBytes),
         ("sizeof(struct rte_eth_dev_info)", (ulong)Marshal.SizeOf<EthDeviceInfo>()),
-        ("sizeof(struct rte_eth_conf)", (ulong)Marshal.SizeOf<EthConfig>()),
+        ($"sizeof(struct rte_eth_conf) <= {Marshal.SizeOf<EthConfig>()}", 1),
         ("sizeof(struct rte_eth_link)", (ulong)Marshal.SizeOf<EthLink>()),
-        ("sizeof(struct rte_eth_stats)", (ulong)Marshal.SizeOf<EthStats>()),
+        ($"sizeof(struct rte_eth_stats) <= {Marshal.SizeOf<EthStats>()}", 1),
+        ("((unsigned short *)&(struct rte_eth_link){ .link_duplex = 1 })[2]", EthLink.FullDuplex),
+        ("((unsigned short *)&(struct rte_eth_link){ .link_status = 1 })[2]", EthLink.Up),
         ("RTE_ETH_MQ_RX_RSS", EthConfig.ByRss),
         ("RTE_ETH_RSS_IP | RTE_ETH_RSS_TCP | RTE_ETH_RSS_UDP", EthConfig.IpTcpUdp),
         ("RTE_MAX_ETHPORTS", Eth.MaxPorts),
@@ -68,7 +65,18 @@ public sealed class DpdkLayoutTests
     [Fact]
     public void Every_field_is_where_the_c_compiler_puts_it()
     {
-        var expected = new Dictionary<string, ulong>(Numbers.Select(static n => KeyValuePair.Create(n.Native, n.Ours)));
+        Dictionary<string, ulong> version = Evaluate(["RTE_VER_YEAR", "RTE_VER_MONTH"]);
+        string name = $"DPDK {version["RTE_VER_YEAR"]}.{version["RTE_VER_MONTH"]:00}.0";
+        EthOffsets offsets = DpdkRelease.All.Single(release => release.Includes(name)).Offsets;
+        var expected = new Dictionary<string, ulong>(Numbers.Select(static n => KeyValuePair.Create(n.Native, n.Ours)))
+        {
+            ["offsetof(struct rte_eth_fp_ops, rx_pkt_burst)"] = (ulong)offsets.ReceiveBurst,
+            ["offsetof(struct rte_eth_fp_ops, rxq.data)"] = (ulong)offsets.ReceiveQueues,
+            ["offsetof(struct rte_eth_fp_ops, tx_pkt_burst)"] = (ulong)offsets.SendBurst,
+            ["offsetof(struct rte_eth_fp_ops, txq.data)"] = (ulong)offsets.SendQueues,
+            ["offsetof(struct rte_eth_dev_info, max_rx_queues)"] = (ulong)offsets.MaxReceiveQueues,
+            ["offsetof(struct rte_eth_dev_info, max_tx_queues)"] = (ulong)offsets.MaxSendQueues,
+        };
         foreach ((Type type, string native, (string Field, string NativeField)[] fields) in Structures)
         {
             Dictionary<string, FieldInfo> all = type.GetFields(BindingFlags.Instance | BindingFlags.Public).ToDictionary(
@@ -79,7 +87,15 @@ public sealed class DpdkLayoutTests
                 expected[$"offsetof(struct {native}, {nativeField})"] = (ulong)all[field].GetCustomAttribute<FieldOffsetAttribute>()!.Value;
             }
         }
-        string[] keys = [.. expected.Keys];
+        Assert.Equal(expected, Evaluate([.. expected.Keys]));
+    }
+
+    // The values of C expressions.
+    private static Dictionary<string, ulong> Evaluate(string[] keys)
+    {
+        string[] includes = Environment.GetEnvironmentVariable("SKEP_DPDK_HEADERS") is { Length: > 0 } headers
+            ? [$"-I{headers}"]
+            : ["-I/usr/include/dpdk", "-I/usr/include/x86_64-linux-gnu/dpdk"];
         string directory = Directory.CreateTempSubdirectory("skep-layout").FullName;
         try
         {
@@ -88,19 +104,9 @@ public sealed class DpdkLayoutTests
                 "#include <stdio.h>\n#include <stddef.h>\n#include <rte_config.h>\n#include <rte_mbuf.h>\n#include "
                 + "<rte_mempool.h>\n#include <rte_ethdev.h>\nint main(void) {\n"
                     + string.Concat(keys.Select(static k => $"printf(\"%llu\\n\", (unsigned long long)({k}));\n")) + "return 0; }\n");
-            Assert.NotNull(
-                Run(
-                    "gcc",
-                    "-march=corei7",
-                    "-I/usr/include/dpdk",
-                    "-I/usr/include/x86_64-linux-gnu/dpdk",
-                    "-o",
-                    $"{directory}/l",
-                    $"{directory}/l.c"));
+            Assert.NotNull(Run("gcc", ["-march=corei7", .. includes, "-o", $"{directory}/l", $"{directory}/l.c"]));
             string[] numbers = Run($"{directory}/l")!.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-            Assert.Equal(
-                expected,
-                keys.Zip(numbers, static (k, n) => KeyValuePair.Create(k, ulong.Parse(n, CultureInfo.InvariantCulture))).ToDictionary());
+            return keys.Zip(numbers, static (k, n) => KeyValuePair.Create(k, ulong.Parse(n, CultureInfo.InvariantCulture))).ToDictionary();
         }
         finally
         {

@@ -3,7 +3,7 @@ using Skep.DataPlane.Ports.Dpdk;
 namespace Skep.DataPlane.Tests.Ports.Dpdk;
 
 /// <summary>What users are told when DPDK cannot be had.</summary>
-[Needs(Need.Root, "dpdk-dev")]
+[Needs(Need.Root, "dpdk-dev", "gcc")]
 public sealed class DpdkStartingTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("skep-dpdk").FullName;
@@ -19,17 +19,43 @@ public sealed class DpdkStartingTests : IDisposable
     [Fact]
     public void A_machine_without_dpdk_is_told_what_to_install()
     {
-        IOException e = Assert.Throws<IOException>(() => DpdkLibraries.Require("librte_skep.so.23", [_directory]));
-        Assert.Equal("librte_skep.so.23 cannot be loaded: expected DPDK 22.11 (ABI 23), found no librte_skep.so at all; "
-            + "'apt-get install dpdk librte-meta-net librte-meta-mempool' installs it on Debian 12", e.Message);
+        IOException e = Assert.Throws<IOException>(() => DpdkLibraries.Load("librte_skep.so", [_directory]));
+        Assert.Equal("librte_skep.so cannot be loaded: expected one of DPDK 22.11, 23.11, 24.11, 25.11, found none; "
+            + "'apt-get install dpdk librte-meta-net librte-meta-mempool' installs it on Debian and Ubuntu", e.Message);
     }
 
     [Fact]
     public void A_machine_with_another_dpdk_is_told_which()
     {
-        string other = Make("librte_skep.so.24", "");
-        IOException e = Assert.Throws<IOException>(() => DpdkLibraries.Require("librte_skep.so.23", [_directory]));
-        Assert.Contains($"expected DPDK 22.11 (ABI 23), found {other};", e.Message, StringComparison.Ordinal);
+        string library = CompileLibrary(27, "26.11.0");
+        IOException e = Assert.Throws<IOException>(() => DpdkLibraries.Load(library, [_directory]));
+        Assert.Contains($"25.11, found {library}.27;", e.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_unknown_version_is_refused_although_its_libraries_have_a_known_number()
+    {
+        string library = CompileLibrary(26, "26.07.0");
+        IOException e = Assert.Throws<IOException>(() => DpdkLibraries.Load(library, [_directory]));
+        Assert.EndsWith("is DPDK 26.07.0, but swarmd requires one of DPDK 22.11, 23.11, 24.11, 25.11", e.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Of_two_installed_releases_the_newer_is_used()
+    {
+        CompileLibrary(23, "22.11.9");
+        Assert.Equal("DPDK 23.11.4", DpdkLibraries.Load(CompileLibrary(24, "23.11.4"), [_directory]).Version);
+    }
+
+    // Returns its path without the number.
+    private string CompileLibrary(int abi, string version)
+    {
+        string source = Make("version.c", $$"""const char *rte_version(void) { return "DPDK {{version}}"; }""");
+        string library = Path.Combine(_directory, "librte_skep.so");
+        using var compiler = System.Diagnostics.Process.Start("gcc", ["-shared", "-fPIC", "-o", $"{library}.{abi}", source]);
+        compiler.WaitForExit();
+        Assert.Equal(0, compiler.ExitCode);
+        return library;
     }
 
     [Fact]

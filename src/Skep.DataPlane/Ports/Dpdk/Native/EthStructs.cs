@@ -7,13 +7,15 @@ namespace Skep.DataPlane.Ports.Dpdk.Native;
 internal unsafe struct EthDeviceInfo
 {
     [FieldOffset(8)] public byte* DriverName;
-    [FieldOffset(44)] public ushort MaxReceiveQueues;
-    [FieldOffset(46)] public ushort MaxSendQueues;
     [FieldOffset(112)] public ulong RssTypes;
+
+    /// <summary>The number of queues that the device supports in both directions.</summary>
+    public static int MaxQueues(EthDeviceInfo* info, EthOffsets offsets) =>
+        Math.Min(*(ushort*)((byte*)info + offsets.MaxReceiveQueues), *(ushort*)((byte*)info + offsets.MaxSendQueues));
 }
 
-/// <summary>The used part of <c>struct rte_eth_conf</c>.</summary>
-[StructLayout(LayoutKind.Explicit, Size = 2272)]
+/// <summary>The used part of <c>struct rte_eth_conf</c>, with the largest size of any release.</summary>
+[StructLayout(LayoutKind.Explicit, Size = 2280)]
 internal struct EthConfig
 {
     /// <summary>RTE_ETH_MQ_RX_RSS: distribute frames to the queues by a hash of their addresses and ports.</summary>
@@ -35,7 +37,7 @@ internal struct EthLink
     [FieldOffset(4)] public ushort Bits;
 }
 
-/// <summary><c>struct rte_eth_stats</c>: the device's totals, followed by those of the queues.</summary>
+/// <summary><c>struct rte_eth_stats</c>: the device's totals, before 25.11 followed by those of the queues.</summary>
 [StructLayout(LayoutKind.Explicit, Size = 704)]
 internal struct EthStats
 {

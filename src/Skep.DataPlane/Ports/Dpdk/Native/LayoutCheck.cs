@@ -41,7 +41,7 @@ internal static unsafe class LayoutCheck
     {
         if (!condition)
         {
-            throw new IOException($"DPDK's {what} has a different offset than in 22.11: this build of DPDK cannot be used");
+            throw new IOException($"DPDK's {what} is not at the expected offset: this build of DPDK cannot be used");
         }
     }
 }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Skep.DataPlane.Ports.Dpdk.Native;
 
-/// <summary>The used part of DPDK 22.11's <c>struct rte_mempool</c> (rte_mempool.h), built without statistics, as in Debian.</summary>
+/// <summary>The used part of <c>struct rte_mempool</c> (rte_mempool.h), built without statistics, as in Debian.</summary>
 [StructLayout(LayoutKind.Explicit, Size = 192)]
 internal unsafe struct Mempool
 {

@@ -6,29 +6,26 @@ namespace Skep.DataPlane.Ports.Dpdk.Native;
 /// <summary>Functions of librte_mempool and librte_mbuf.</summary>
 internal static unsafe partial class Pools
 {
-    private const string MbufLibrary = "librte_mbuf.so.23";
-    private const string MempoolLibrary = "librte_mempool.so.23";
-
-    [LibraryImport(MbufLibrary, EntryPoint = "rte_pktmbuf_pool_create", StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport(DpdkLibraries.Name, EntryPoint = "rte_pktmbuf_pool_create", StringMarshalling = StringMarshalling.Utf8)]
     public static partial Mempool* Create(string name, uint count, uint cacheSize, ushort privateBytes, ushort dataRoomBytes, int socket);
 
-    [LibraryImport(MbufLibrary, EntryPoint = "rte_pktmbuf_free_bulk")]
+    [LibraryImport(DpdkLibraries.Name, EntryPoint = "rte_pktmbuf_free_bulk")]
     public static partial void FreeBulk(BufferHeader** mbufs, uint count);
 
-    [LibraryImport(MempoolLibrary, EntryPoint = "rte_mempool_free")]
+    [LibraryImport(DpdkLibraries.Name, EntryPoint = "rte_mempool_free")]
     public static partial void Free(Mempool* pool);
 
-    [LibraryImport(MempoolLibrary, EntryPoint = "rte_mempool_avail_count")]
+    [LibraryImport(DpdkLibraries.Name, EntryPoint = "rte_mempool_avail_count")]
     public static partial uint Available(Mempool* pool);
 
     /// <summary>Returns the functions for a pool's shared store.</summary>
     public static MempoolOps* Ops(Mempool* pool)
     {
-        var table = (MempoolOpsTable*)NativeLibrary.GetExport(NativeLibrary.Load(MempoolLibrary), "rte_mempool_ops_table");
+        var table = (MempoolOpsTable*)DpdkLibraries.Export("rte_mempool_ops_table");
         return (uint)pool->OpsIndex < table->Count
             ? (MempoolOps*)((byte*)table + MempoolOpsTable.FirstOffset) + pool->OpsIndex
             : throw new IOException(
                 $"the pool has the mempool ops index {pool->OpsIndex}, but there are only {table->Count}: DPDK's structures do not "
-                + "have the layout of 22.11");
+                + "have the expected layout");
     }
 }

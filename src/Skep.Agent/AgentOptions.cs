@@ -69,6 +69,9 @@ public sealed class AgentOptions
     /// <summary>Receives each line that is kept.</summary>
     public LogExport? ExportLogs { get; init; }
 
+    /// <summary>Collects this node's part of a bug report.</summary>
+    public Func<CancellationToken, Task<V1.DiagnosticFile[]>>? Diagnose { get; init; }
+
     /// <summary>Randomizes back-off; seeded in tests.</summary>
     public Random Random { get; init; } = Random.Shared;
 

@@ -36,6 +36,8 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
     private readonly StatusReports _reports = new(options.Time);
     private readonly HealthReports _health = new(options.Time);
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _shutdownAnnounced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<Worker> _worker = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SemaphoreSlim _refresh = new(0, 1);
     private readonly CancellationTokenSource _leaving = new();
     private readonly Lock _gate = new();
@@ -45,6 +47,9 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
 
     /// <summary>The engine labels for the kinds of display that this node supports.</summary>
     public static IReadOnlyDictionary<string, string> DisplayLabels => TaskDisplays.LabelsOfNode();
+
+    /// <summary>The longest time that <see cref="ShutDownAsync"/> takes, whatever the tasks' grace periods.</summary>
+    public static TimeSpan MaxShutdownTime => MachineShutdown.MaxStopTime + MachineShutdown.HeadStart + 2 * MachineShutdown.ManagerTimeout;
 
     /// <summary>Completes when a manager has accepted the node for the first time.</summary>
     public Task Ready => _ready.Task;
@@ -133,8 +138,12 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
             Volumes = new(executor.Volumes, Sessions, options.Time, logger),
             Logs = logs,
         };
-        await using var connections = new ConnectionListener(worker, executor, Network, options.Directory, options.Time, logger);
+        await using var connections = new ConnectionListener(worker, executor, Network, options.Directory, options.Time, logger)
+        {
+            Diagnose = options.Diagnose,
+        };
         worker.Resume();
+        _worker.TrySetResult(worker);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _leaving.Token);
         try
         {
@@ -156,6 +165,17 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
 
     /// <summary>Makes <see cref="RunAsync"/> accept no more tasks, remove all tasks of the node, and then end.</summary>
     public void Leave() => _leaving.Cancel();
+
+    /// <summary>
+    /// For a machine that is shutting down: tells the managers, and withdraws and stops all tasks. <see cref="RunAsync"/> must be running.
+    /// </summary>
+    /// <param name="onLimit">Is first given the longest time that this may take.</param>
+    public async Task ShutDownAsync(Action<TimeSpan> onLimit)
+    {
+        _describer.IsShuttingDown = true;
+        RefreshDescription();
+        await new MachineShutdown(await _worker.Task, _reports, options.Time, logger).RunAsync(_shutdownAnnounced.Task, onLimit);
+    }
 
     private async Task SessionsAsync(Worker worker, ConnectionListener connections, CancellationToken ct)
     {
@@ -194,6 +214,10 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
                             registeredAt = options.Time.GetTimestamp();
                             options.Remotes.Observe(manager, succeeded: true);
                             _ready.TrySetResult();
+                            if (NodeTraits.IsShuttingDown(_description))
+                            {
+                                _shutdownAnnounced.TrySetResult();
+                            }
                         },
                         token =>
                         [

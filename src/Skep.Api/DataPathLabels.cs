@@ -12,6 +12,9 @@ public static class DataPathLabels
     /// <summary>Why the node has no data path, and how to fix it.</summary>
     public const string Unavailable = "skep.data-path.unavailable";
 
+    /// <summary>Why the node's engine or firewall keeps containers from using its data path, and how to fix it.</summary>
+    public const string Blocked = "skep.data-path.blocked";
+
     /// <summary>The machine's other addresses, separated by commas.</summary>
     public const string Addresses = "skep.data-path.addresses";
 

@@ -20,6 +20,12 @@ public static class NodeTraits
     /// <summary>The label of a node, or else of its engine, with the size of the disk that frameworks are offered.</summary>
     public const string DiskLabel = "skep.offers.disk";
 
+    /// <summary>The engine label of a node whose machine is shutting down. It stays until the node has started again.</summary>
+    public const string ShutdownLabel = "skep.shutdown";
+
+    /// <summary>Whether the node has announced a shutdown of its machine, and so takes no tasks.</summary>
+    public static bool IsShuttingDown(NodeDescription? description) => description?.Engine?.Labels.ContainsKey(ShutdownLabel) == true;
+
     /// <summary>Creates the entry for EngineDescription.plugins that advertises the process runtime.</summary>
     public static PluginDescription NewProcessRuntimePlugin() => new() { Type = RuntimePluginType, Name = ProcessRuntime };
 

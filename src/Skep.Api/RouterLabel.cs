@@ -9,6 +9,9 @@ public static class RouterLabel
     /// <summary>The engine label of a node that was started as a router. Its value lists the listen addresses.</summary>
     public const string OfNode = "skep.router";
 
+    /// <summary>The engine label of a router whose own machine's firewall closes one of its ports. Its value has the fix.</summary>
+    public const string Closed = "skep.router.closed";
+
     /// <summary>Whether a node was started as a router. Any node can claim that.</summary>
     public static bool IsRouter(Node node) => node.Description?.Engine?.Labels.ContainsKey(OfNode) == true;
 

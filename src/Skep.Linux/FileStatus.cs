@@ -17,6 +17,9 @@ public readonly record struct FileStatus(FileType Type, UnixFileMode Mode, uint 
     /// <summary>The number of its inode.</summary>
     public ulong Inode { get; private init; }
 
+    /// <summary>The major and minor number of its file system's device.</summary>
+    public ulong Device { get; private init; }
+
     /// <summary>Reads a file's metadata. Returns null on failure; the last P/Invoke error has the reason.</summary>
     public static FileStatus? Of(string path, bool followsLinks = true)
     {
@@ -35,6 +38,7 @@ public readonly record struct FileStatus(FileType Type, UnixFileMode Mode, uint 
             BinaryPrimitives.ReadUInt32LittleEndian(status[24..]))
         {
             Inode = BinaryPrimitives.ReadUInt64LittleEndian(status[32..]),
+            Device = BinaryPrimitives.ReadUInt64LittleEndian(status[136..]), // stx_dev_major and stx_dev_minor
         };
     }
 }

@@ -41,4 +41,7 @@ public sealed class ManagerHostParts
 
     /// <summary>The URL for the links in alerts; null if no manager serves the console.</summary>
     public required Func<string?> ConsoleUrl { get; init; }
+
+    /// <summary>Collects the node's part of a bug report.</summary>
+    public Func<CancellationToken, Task<V1.DiagnosticFile[]>>? Diagnose { get; init; }
 }

@@ -87,13 +87,7 @@ public sealed partial class NodeNetwork : IAsyncDisposable
 
     /// <summary>Deletes the bridge of a network that the engine has failed to create, if the engine has left it behind.</summary>
     /// <exception cref="IOException">A request failed.</exception>
-    public static void RemoveBridge(OverlayNetwork network)
-    {
-        if (Links.List().TryGetValue(network.Bridge, out Link? bridge))
-        {
-            Links.Delete(bridge);
-        }
-    }
+    public static void RemoveBridge(OverlayNetwork network) => Bridges.Remove(network.Bridge);
 
     /// <summary>Processes a message of the managers, and returns when the kernel has the result.</summary>
     /// <exception cref="NetworkException">The table is older than this node's, or too large.</exception>

@@ -15,6 +15,9 @@ internal sealed record NodeContext(
     /// <summary>The Engine API of this node's containers; null if it serves none.</summary>
     public TaskSockets? TaskSockets { get; init; }
 
+    /// <summary>Collects this node's part of a bug report.</summary>
+    public Func<CancellationToken, Task<V1.DiagnosticFile[]>>? Diagnose { get; init; }
+
     /// <summary>The running agent; set only for the services that start after it.</summary>
     public NodeAgent? Agent { get; init; }
 

@@ -11,6 +11,7 @@ using Skep.Manager.Certificates;
 using Skep.Node.Addresses;
 using Skep.Node.Agents;
 using Skep.Node.DataPaths;
+using Skep.Node.Diagnosis;
 using Skep.Node.Edge;
 using Skep.Node.EngineSockets;
 using Skep.Node.Listeners;
@@ -30,6 +31,8 @@ namespace Skep.Node;
 /// </summary>
 public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, TimeProvider time)
 {
+    private static readonly TimeSpan HandoverTime = TimeSpan.FromSeconds(30);
+
     private readonly ILogger _logger = logs.CreateLogger<NodeHost>();
 
     /// <summary>Runs until it is canceled, or its binaries are replaced.</summary>
@@ -51,6 +54,8 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
     private async Task<bool> RunNodeAsync(CancellationToken ct)
     {
         Check(options);
+        var recentLog = new RecentLog(time);
+        logs.AddProvider(recentLog);
         var state = new StateDirectory(options.StateDirectory);
         var restore = new Restore(options, state, time, logs.CreateLogger<Restore>());
         restore.CheckDirectory();
@@ -103,7 +108,12 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             engineApi.Identity = source;
             await operatorSocket.StartAsync();
             await using var taskSockets = new TaskSockets(options, engineApi, logs, time);
-            return await RunAsync(new NodeContext(options, state, keys, source, time, logs) { TaskSockets = taskSockets }, ct);
+            var node = new NodeContext(options, state, keys, source, time, logs)
+            {
+                TaskSockets = taskSockets,
+                Diagnose = new NodeDiagnostics(options, recentLog).CollectAsync,
+            };
+            return await RunAsync(node, ct);
         }
         catch (KeyLockedException e)
         {
@@ -133,11 +143,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         NodeContext withAgent = node with { Agent = agent.Agent, Traffic = agent.Traffic };
         await services.StartAsync(NodeServices.CreateOnNode(withAgent), agent.NewManagerConnector, ct);
         ReadyNotice.Send($"node {source.Current.NodeId} of cluster {source.Current.ClusterId}");
-        await using var health = HealthWatch.Start(
-            options,
-            found => agent.ReportHealth(new() { Findings = { found.Select(static result => result.ToFinding()) } }),
-            logs,
-            time);
+        await using var health = HealthWatch.Start(options, agent.ReportHealth, logs, time);
         var stopped = new TaskCompletionSource();
         await using CancellationTokenRegistration stopping = ct.Register(() => stopped.TrySetResult());
         Task first = await Task.WhenAny(stopped.Task, agent.Restart, agent.Failure, manager.Failure, services.Failure);
@@ -148,8 +154,20 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             throw new NodeStartException(
                 $"{what} failed, so the node is stopping: {first.Exception!.InnerException!.Message}", first.Exception);
         }
+        if (options.IsMachineStopping())
+        {
+            // The tasks may need the broker and the manager until they have stopped. These hand over their leaderships when disposed.
+            await Task.WhenAny(agent.Agent.ShutDownAsync(OnShutdown), agent.Failure).Unwrap();
+            return false;
+        }
         LogStopping(_logger);
         return first == agent.Restart;
+    }
+
+    private void OnShutdown(TimeSpan limit)
+    {
+        LogShuttingDown(_logger, (int)limit.TotalSeconds);
+        ReadyNotice.ExtendStop(limit + HandoverTime, "stopping the node's tasks");
     }
 
     private async Task<NodeIdentity> IdentifyAsync(StateDirectory state, NodeKeyFile keys, CancellationToken ct)
@@ -288,6 +306,10 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         Message = "Ignoring --default-addr-pool and --default-addr-pool-mask-length, which apply only to a new cluster. "
             + "To show the current pools: swarmctl cluster inspect default --format json")]
     private static partial void LogPoolsKept(ILogger logger);
+
+    [LoggerMessage(
+        EventId = 2009, Level = LogLevel.Information, Message = "The machine is shutting down; stopping all tasks within {Seconds} s")]
+    private static partial void LogShuttingDown(ILogger logger, int seconds);
 
     [LoggerMessage(EventId = 2004, Level = LogLevel.Information, Message = "Stopping; tasks keep running and are reattached on restart")]
     private static partial void LogStopping(ILogger logger);

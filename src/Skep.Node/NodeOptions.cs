@@ -108,4 +108,7 @@ public sealed record NodeOptions
 
     /// <summary>Returns whether a person runs the daemon in a terminal, and so expects nothing to listen once it has stopped.</summary>
     public Func<bool> IsInteractive { get; init; } = static () => true;
+
+    /// <summary>Returns whether the daemon is being stopped because its machine shuts down. The tasks then stop, too.</summary>
+    public Func<bool> IsMachineStopping { get; init; } = static () => false;
 }

@@ -14,7 +14,13 @@ public static class ReadyNotice
 
     /// <summary>Sends the notification if a socket is configured.</summary>
     /// <param name="status">The status text for users.</param>
-    public static void Send(string status)
+    public static void Send(string status) => Notify($"{Ready}\nSTATUS={status}\n");
+
+    /// <summary>Asks the service manager not to kill the daemon, which is stopping, within that time.</summary>
+    public static void ExtendStop(TimeSpan time, string status) =>
+        Notify($"EXTEND_TIMEOUT_USEC={(long)time.TotalMicroseconds}\nSTATUS={status}\n");
+
+    private static void Notify(string lines)
     {
         if (Environment.GetEnvironmentVariable(SocketVariable) is not { Length: > 1 } path)
         {
@@ -26,7 +32,7 @@ public static class ReadyNotice
             using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
             // A leading @ denotes an abstract socket.
             socket.Connect(new UnixDomainSocketEndPoint(path[0] == '@' ? '\0' + path[1..] : path));
-            socket.Send(Encoding.UTF8.GetBytes($"{Ready}\nSTATUS={status}\n"));
+            socket.Send(Encoding.UTF8.GetBytes(lines));
         }
         catch (SocketException)
         {

@@ -14,6 +14,9 @@ public static class OverlayNetworks
     /// <summary>The driver option that lowers the MTU.</summary>
     public const string MtuOption = "com.docker.network.driver.mtu";
 
+    /// <summary>The option of an attachment with the sysctls of its interface, which is called IFNAME in them.</summary>
+    public const string SysctlsOption = "com.docker.network.endpoint.sysctls";
+
     /// <summary>The VXLAN ID of the ingress network, which no other network may have.</summary>
     public const uint IngressVxlan = 4096;
 

@@ -77,8 +77,8 @@ public static class ServiceDefaults
 
     /// <summary>
     /// A copy of a spec with the labels that managers store. A new process service gets <see cref="SkepLabels.Workdir"/>, and a service
-    /// gets <see cref="SkepLabels.Ingress"/> with its first ingress port. An update keeps both, <see cref="SkepLabels.Defaults"/>
-    /// and the <see cref="DataLabels"/>.
+    /// gets <see cref="SkepLabels.Ingress"/> with its first ingress port, and <see cref="SkepLabels.Swap"/> with the first memory limit of
+    /// its processes. An update keeps these, <see cref="SkepLabels.Defaults"/> and the <see cref="DataLabels"/>.
     /// With <see cref="SkepLabels.EngineApi"/>, binds of the engine's socket become <see cref="EngineApiMounts.Placeholder"/>.
     /// </summary>
     /// <param name="stored">The spec before an update; null for a new service.</param>
@@ -87,6 +87,7 @@ public static class ServiceDefaults
         ServiceSpec copy = spec.Clone();
         Keep(SkepLabels.Workdir, stored is null && spec.Task?.Generic?.Kind == NodeTraits.ProcessRuntime ? SkepLabels.Private : null);
         Keep(SkepLabels.Ingress, HasIngressPort(spec) && !HasIngressPort(stored) ? SkepLabels.ClusterIngress : null);
+        Keep(SkepLabels.Swap, LimitsProcessMemory(spec) && !LimitsProcessMemory(stored) ? SkepLabels.Limited : null);
         Keep(SkepLabels.Defaults, initial: null);
         DataLabels.Keep(copy, stored);
         EngineApiMounts.Restrict(copy);
@@ -137,4 +138,7 @@ public static class ServiceDefaults
         }
         return duration.ToTimeSpan();
     }
+
+    private static bool LimitsProcessMemory(ServiceSpec? spec) =>
+        spec?.Task is { Generic.Kind: NodeTraits.ProcessRuntime, Resources.Limits.MemoryBytes: > 0 };
 }

@@ -18,6 +18,7 @@ internal static class HelpExamples
         ["catalog source"] = ["swarmctl catalog source add mine packages/"],
         ["catalog upgrade"] = ["swarmctl catalog upgrade db --set MEMBERS=3"],
         ["cluster"] = ["swarmctl cluster status", "swarmctl cluster inspect default"],
+        ["cluster diagnose"] = ["swarmctl cluster diagnose", "swarmctl cluster diagnose --node web-1 --output web-1.tar.gz"],
         ["cluster backup"] =
         [
             "swarmctl cluster backup cluster.skep --passphrase-file passphrase.txt",

@@ -86,7 +86,8 @@ internal static class DaemonCommand
             return 0;
         }
         using var signals = new StopSignals();
-        NodeOptions Read() => SupportedOptions(parsed) with { IsInteractive = signals.IsInteractive };
+        NodeOptions Read() =>
+            SupportedOptions(parsed) with { IsInteractive = signals.IsInteractive, IsMachineStopping = signals.IsMachineStopping };
         bool again = false;
         int exitCode = await RunAsync(
             parsed,

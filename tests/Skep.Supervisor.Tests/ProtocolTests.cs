@@ -92,6 +92,7 @@ public sealed class ProtocolTests
                 Groups = groups,
                 Capabilities = capabilities,
                 MemoryBytes = number,
+                LimitsSwap = flag,
                 ReadOnlyRoot = flag,
                 Files = [new PrivateFile("f", data, 1, 2, 3)],
                 Mounts = [new TaskMount("/a", "/b", flag, !flag, number, 7)],

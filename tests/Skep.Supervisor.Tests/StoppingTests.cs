@@ -106,6 +106,25 @@ public sealed class StoppingTests
         Assert.True(end.OomKilled);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Swap_is_limited_only_on_request(bool limitsSwap)
+    {
+        await using var h = new SupervisorHarness();
+        Assert.SkipUnless((await h.Client.WelcomeAsync(h.Ct)).MemoryLimits, "no memory cgroup can be had here");
+
+        await h.Client.StartAsync(Shell("t", "sleep 600") with { MemoryBytes = 16 << 20, LimitsSwap = limitsSwap }, h.Ct);
+
+        // Version 1 limits memory and swap together.
+        int pid = (await h.Client.FindAsync("t", h.Ct))!.Pid;
+        string[][] cgroups = [.. File.ReadLines($"/proc/{pid}/cgroup").Select(static l => l.Split(':'))];
+        (string file, int limit) = Array.Find(cgroups, static c => c[1] == "memory") is { } version1
+            ? ($"memory{version1[2]}/memory.memsw.limit_in_bytes", 32 << 20)
+            : ($"{cgroups[0][2]}/memory.swap.max", 16 << 20);
+        Assert.Equal(limitsSwap, await File.ReadAllTextAsync($"/sys/fs/cgroup/{file}", h.Ct) == $"{limit}\n");
+    }
+
     [Fact]
     public async Task The_limit_of_processes_is_enforced()
     {

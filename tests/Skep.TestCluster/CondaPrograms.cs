@@ -14,6 +14,8 @@ internal static class CondaPrograms
 
     public static string Prometheus => Find("prometheus");
 
+    public static string Podman => Find("podman");
+
     public static string Weed => Find("weed");
 
     private static string Find(string program)

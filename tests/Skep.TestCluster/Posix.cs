@@ -7,6 +7,7 @@ internal static class Posix
 {
     public const int Interrupt = 2;
     public const int Kill = 9;
+    public const int User2 = 12;
     public const int Terminate = 15;
     public const int Continue = 18;
     public const int Stop = 19;

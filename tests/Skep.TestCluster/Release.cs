@@ -37,6 +37,9 @@ internal sealed class Release
 
     public string Swarmctl => Path.Combine(Directory, "swarmctl");
 
+    /// <summary>Its Debian package, which ./test --vm builds for the latest release.</summary>
+    public string Package => Path.Combine($"{_directory}-package", "skep.deb");
+
     /// <summary>Whether a program belongs to this release.</summary>
     public bool Contains(string program) => Path.GetDirectoryName(program) == _directory;
 }

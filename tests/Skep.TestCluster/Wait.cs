@@ -11,8 +11,9 @@ internal static class Wait
     /// <param name="phase">What is waited for, as it is told when it does not come.</param>
     /// <param name="isSo">Whether it has come; an exception counts as not yet.</param>
     /// <param name="state">What there is instead, for the message.</param>
-    public static async Task Until(string phase, Func<Task<bool>> isSo, Func<Task<string>>? state = null)
+    public static async Task Until(string phase, Func<Task<bool>> isSo, Func<Task<string>>? state = null, TimeSpan? timeout = null)
     {
+        TimeSpan limit = timeout ?? Timeout;
         Exception? last = null;
         long start = TimeProvider.System.GetTimestamp();
         do
@@ -34,9 +35,9 @@ internal static class Wait
             double waitedMs = TimeProvider.System.GetElapsedTime(start).TotalMilliseconds;
             await Task.Delay((int)Math.Clamp(waitedMs / 10, MinIntervalMs, MaxIntervalMs), TestContext.Current.CancellationToken);
         }
-        while (TimeProvider.System.GetElapsedTime(start) < Timeout);
+        while (TimeProvider.System.GetElapsedTime(start) < limit);
         string instead = state is null ? "" : "; instead:\n" + await state();
-        throw new TimeoutException($"timed out after {Timeout.TotalSeconds:0} s: {phase}{instead}", last);
+        throw new TimeoutException($"timed out after {limit.TotalSeconds:0} s: {phase}{instead}", last);
     }
 
     public static Task Until(string phase, Func<bool> isSo) => Until(phase, () => Task.FromResult(isSo()));

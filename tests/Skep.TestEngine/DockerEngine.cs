@@ -106,19 +106,7 @@ public sealed partial class DockerEngine : IAsyncDisposable
     /// <summary>Starts the daemon after it was stopped or killed, on the same folders, and waits until it answers.</summary>
     public async Task StartAgainAsync()
     {
-        string configuration = Path.Combine(_directory, "daemon.json");
-        await File.WriteAllTextAsync(configuration, _build.Configuration);
-        string[] daemon =
-        [
-            _build.Program,
-            "--config-file", configuration,
-            "--data-root", Path.Combine(_directory, "data"),
-            "--exec-root", Path.Combine(_directory, "exec"),
-            "--pidfile", Path.Combine(_directory, "docker.pid"),
-            "--host", "unix://" + Socket,
-            .. _hasFirewall ? [] : (string[])["--iptables=false", "--ip6tables=false"],
-            .. _wrapper.Count == 0 ? (string[])["--bridge", _bridge] : [],
-        ];
+        string[] daemon = _build.IsPodman ? await PodmanSetup.PrepareAsync(_build.Program, _directory, Socket) : await PrepareDockerAsync();
         string[] command = [.. _wrapper, .. daemon];
         var start = new ProcessStartInfo(command[0], command.Skip(1)) { RedirectStandardError = true, RedirectStandardOutput = true };
         start.Environment["PATH"] = $"{_build.Directory}:{start.Environment["PATH"]}";
@@ -194,7 +182,7 @@ public sealed partial class DockerEngine : IAsyncDisposable
         write(tar);
         tar.Position = 0;
         string query =
-            $"/images/create?fromSrc=-&repo={name}&tag={tag}{string.Concat(changes.Select(c => "&changes=" + Uri.EscapeDataString(c)))}";
+            $"/images/create?fromSrc=-&repo={name}:{tag}{string.Concat(changes.Select(c => "&changes=" + Uri.EscapeDataString(c)))}";
         using HttpResponseMessage answer = await _http.PostAsync(new Uri(query, UriKind.Relative), new StreamContent(tar));
         string said = await answer.Content.ReadAsStringAsync();
         if (!answer.IsSuccessStatusCode || said.Contains("\"error\"", StringComparison.Ordinal))
@@ -265,6 +253,23 @@ public sealed partial class DockerEngine : IAsyncDisposable
         }
 
         TryRun("rm", "-rf", _directory);
+    }
+
+    private async Task<string[]> PrepareDockerAsync()
+    {
+        string configuration = Path.Combine(_directory, "daemon.json");
+        await File.WriteAllTextAsync(configuration, _build.Configuration);
+        return
+        [
+            _build.Program,
+            "--config-file", configuration,
+            "--data-root", Path.Combine(_directory, "data"),
+            "--exec-root", Path.Combine(_directory, "exec"),
+            "--pidfile", Path.Combine(_directory, "docker.pid"),
+            "--host", "unix://" + Socket,
+            .. _hasFirewall ? [] : (string[])["--iptables=false", "--ip6tables=false"],
+            .. _wrapper.Count == 0 ? (string[])["--bridge", _bridge] : [],
+        ];
     }
 
     private async Task<bool> AnswersAsync(CancellationToken ct)

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Skep.TestEngine;
 
-/// <summary>A version of Docker Engine with one of its image stores.</summary>
+/// <summary>A version of Docker Engine with one of its image stores, or of Podman.</summary>
 public sealed class EngineBuild
 {
     // eng/install.sh downloads it.
@@ -30,10 +30,16 @@ public sealed class EngineBuild
     /// <summary>The directory of the daemon, which must come first on its PATH.</summary>
     internal string Directory { get; }
 
-    internal string Program => Path.Combine(Directory, "dockerd");
+    internal string Program => Path.Combine(Directory, IsPodman ? "podman" : "dockerd");
+
+    internal bool IsPodman { get; private init; }
 
     /// <summary>The content of its daemon.json.</summary>
     internal string Configuration => $$"""{ "features": { "containerd-snapshotter": {{(_hasContainerdStore ? "true" : "false")}} } }""";
+
+    /// <param name="program">The path of a dockerd or a podman. Podman runs only on a <see cref="LanMachine"/>.</param>
+    public static EngineBuild Of(string program) =>
+        new(Path.GetDirectoryName(program)!) { IsPodman = Path.GetFileName(program) == "podman" };
 
     /// <summary>Writes a configuration of the current <c>docker</c> command, which builds with BuildKit.</summary>
     /// <returns>The environment variables that select both, as NAME=VALUE.</returns>

@@ -30,6 +30,8 @@ public sealed class Lan : IAsyncDisposable
     /// <summary>Creates sockets on the switch.</summary>
     public NetworkStack Switch => new(_switch.NetworkPath);
 
+    internal Namespaces SwitchNamespaces => _switch;
+
     public static async Task<Lan> CreateAsync()
     {
         var lan = new Lan();

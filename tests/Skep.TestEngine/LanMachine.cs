@@ -39,9 +39,12 @@ public sealed class LanMachine
     private string SwitchPort => $"port{_number}";
 
     /// <summary>Starts the machine's engine, with its firewall on. It is removed with the LAN.</summary>
-    /// <param name="build">By default a current engine; every second machine has the containerd image store.</param>
+    /// <param name="build">
+    /// By default the program in SKEP_ENGINE, or else a current Docker, with the containerd image store on every second machine.
+    /// </param>
     public async Task<DockerEngine> StartEngineAsync(EngineBuild? build = null)
     {
+        build ??= Environment.GetEnvironmentVariable("SKEP_ENGINE") is { Length: > 0 } program ? EngineBuild.Of(program) : null;
         build ??= _number % 2 == 0 ? EngineBuild.CurrentWithContainerdStore : EngineBuild.Current;
         _engine = await DockerEngine.StartWithFirewallAsync(build, this);
         return _engine;
@@ -116,7 +119,7 @@ public sealed class LanMachine
             mount --bind sys/devices/virtual/net /sys/devices/virtual/net
             resolver=$(readlink -m /etc/resolv.conf)
             mount -t tmpfs -o mode=755 tmpfs /run
-            mkdir -p /run/systemd/resolve "$(dirname "$resolver")"
+            mkdir -p /run/lock /run/systemd/resolve "$(dirname "$resolver")"
             echo 'nameserver {gateway?.Address ?? Address}' >/run/systemd/resolve/resolv.conf
             echo 'nameserver 127.0.0.53' >resolv.conf
             test -e "$resolver" || touch "$resolver"

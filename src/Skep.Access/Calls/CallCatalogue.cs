@@ -238,6 +238,9 @@ public static class CallCatalogue
         .. Own(
             nameof(NodeHealth), static () => NodeHealth.Descriptor,
             ("Show ListFullDisks", Read(Everywhere(View))), ("Report", Proxied(Method.ReportHealth))),
+        .. Own(
+            nameof(Diagnostics), static () => Diagnostics.Descriptor,
+            ("Collect", OfManagers with { HasOwnConnection = true }), ("CollectOwn", Local)),
         .. SwarmKit(
             nameof(CA), static () => CA.Descriptor,
             ("GetRootCACertificate", Local with { Nodes = NodeAccess.Anybody, Users = Somewhere(View) }), ("GetUnlockKey", Local)),

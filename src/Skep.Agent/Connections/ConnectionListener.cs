@@ -29,6 +29,9 @@ internal sealed class ConnectionListener(
     private readonly CancellationTokenSource _stopping = new();
     private readonly VolumeSessions _volumes = new(executor.Volumes, worker, Path.Combine(directory, "restic-cache"), time, logger);
 
+    /// <inheritdoc cref="AgentOptions.Diagnose"/>
+    public Func<CancellationToken, Task<DiagnosticFile[]>>? Diagnose { get; init; }
+
     /// <summary>
     /// Accepts requests from a manager for the duration of the session. Established connections outlive the session, because the node also
     /// registers again when only its description changes.
@@ -121,6 +124,8 @@ internal sealed class ConnectionListener(
                     return new ConnectionEnd();
                 case ConnectionRequest.KindOneofCase.ResolveImage:
                     return await ResolveImageAsync(request.ResolveImage, ct);
+                case ConnectionRequest.KindOneofCase.Diagnose when Diagnose is not null:
+                    return new ConnectionEnd { Diagnostics = { await Diagnose(ct) } };
                 case ConnectionRequest.KindOneofCase.RemoveVolume:
                     await (executor.Volumes?.RemoveAsync(request.RemoveVolume, ct) ?? Task.CompletedTask);
 

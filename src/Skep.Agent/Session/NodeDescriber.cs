@@ -19,6 +19,9 @@ internal sealed class NodeDescriber(IExecutor executor, AgentOptions options)
     private Task<NodeDescription>? _request;
     private NodeDescription? _last;
 
+    /// <summary>Adds <see cref="NodeTraits.ShutdownLabel"/>.</summary>
+    public bool IsShuttingDown { get; set; }
+
     /// <summary>Returns the current description. Equal properties always give equal descriptions. One call at a time.</summary>
     public async Task<NodeDescription> DescribeAsync(CancellationToken ct)
     {
@@ -38,6 +41,11 @@ internal sealed class NodeDescriber(IExecutor executor, AgentOptions options)
         foreach ((string name, string value) in options.EngineLabels())
         {
             description.Engine.Labels[name] = value;
+        }
+
+        if (IsShuttingDown)
+        {
+            description.Engine.Labels[NodeTraits.ShutdownLabel] = "true";
         }
 
         description.Engine.Labels[SkepMark.EngineLabel] = SkepMark.Version;

@@ -34,4 +34,7 @@ internal static partial class TaskLog
 
     [LoggerMessage(5111, LogLevel.Error, "background work failed: {Error}")]
     public static partial void BackgroundFailed(ILogger logger, string error);
+
+    [LoggerMessage(5119, LogLevel.Warning, "task {TaskId} has not stopped in time, and is left to the machine's shutdown. {Error}")]
+    public static partial void NotStoppedWithMachine(ILogger logger, string taskId, string error);
 }

@@ -5,6 +5,7 @@ using Skep.Agent.Endpoints;
 using Skep.Agent.Executors;
 using Skep.Agent.Logs;
 using Skep.Agent.Volumes;
+using Skep.Api;
 using Skep.Linux;
 
 namespace Skep.Agent.Tasks;
@@ -29,6 +30,11 @@ internal sealed class TaskManager : IDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Task _running;
+    private readonly StartLimit _startLimit;
+
+    // Completes when its process has ended, even if that cannot be reported yet, or when it is no longer managed.
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _stopsWithMachine;
     private SwarmTask _task;
     private Task? _release;
     private Task? _watchingImageVolumes;
@@ -58,7 +64,7 @@ internal sealed class TaskManager : IDisposable
         ImageVolumeWatch? imageVolumes = null)
     {
         (_task, _controller, _moved, _whyWait, _time, _logger) = (task, controller, moved, whyWait, time, logger);
-        (_endpoint, _imageVolumes) = (endpoint, imageVolumes);
+        (_endpoint, _imageVolumes, _startLimit) = (endpoint, imageVolumes, new(time));
         _running = Task.Run(RunAsync);
     }
 
@@ -108,6 +114,24 @@ internal sealed class TaskManager : IDisposable
         {
             // The step has just ended by itself.
         }
+    }
+
+    /// <summary>Stops the task if it has started, although the managers want it to run. They replace it like any that has ended.</summary>
+    public Task StopWithMachineAsync()
+    {
+        SwarmTask task = Current;
+        if (!HasStarted(task))
+        {
+            return Task.CompletedTask;
+        }
+
+        if (task.DesiredState < TaskState.Shutdown && !_ended.Task.IsCompleted)
+        {
+            _stopsWithMachine = true;
+            Update(new(task) { DesiredState = TaskState.Shutdown });
+        }
+
+        return _ended.Task;
     }
 
     /// <summary>Shows in a running task's status that a port could not be opened; an empty text removes it.</summary>
@@ -185,7 +209,7 @@ internal sealed class TaskManager : IDisposable
         task is { Status.State: TaskState.Preparing, DesiredState: >= TaskState.Ready and < TaskState.Shutdown }
             or { Status.State: TaskState.Ready, DesiredState: TaskState.Running or TaskState.Complete };
 
-    private static bool HasStarted(SwarmTask task) => task.Status.State is TaskState.Starting or TaskState.Running;
+    public static bool HasStarted(SwarmTask task) => task.Status.State is TaskState.Starting or TaskState.Running;
 
     private static bool SameButForStatus(SwarmTask a, SwarmTask b)
     {
@@ -241,6 +265,7 @@ internal sealed class TaskManager : IDisposable
     {
         await _stopping.CancelAsync();
         await _running;
+        _ended.TrySetResult();
         await (_watchingImageVolumes ?? Task.CompletedTask);
     }
 
@@ -313,7 +338,7 @@ internal sealed class TaskManager : IDisposable
                     _watchingImageVolumes ??= WatchImageVolumesAsync(_imageVolumes);
                 }
 
-                (TaskStatus status, StepOutcome outcome) = await TaskStep.TakeAsync(task, _controller, _endpoint, _time, step.Token);
+                (TaskStatus status, StepOutcome outcome) = await TakeStepAsync(task, _controller, step.Token);
                 if (await ReportImageVolumesAsync(task, status, step.Token) is { } failure)
                 {
                     (status, outcome) = (new(task.Status) { Err = failure }, StepOutcome.Retry);
@@ -344,6 +369,28 @@ internal sealed class TaskManager : IDisposable
                 }
             }
         }
+    }
+
+    private async Task<(TaskStatus Status, StepOutcome Outcome)> TakeStepAsync(SwarmTask task, IController controller, CancellationToken ct)
+    {
+        (TaskStatus status, StepOutcome outcome) = await TaskStep.TakeAsync(task, controller, _endpoint, _time, ct);
+        bool isOverdue = _startLimit.Count(task, status, outcome);
+        if (isOverdue)
+        {
+            (status, outcome) = await TaskStep.GiveUpAsync(task, status, controller, _time, ct);
+        }
+
+        if (_stopsWithMachine && outcome == StepOutcome.Moved && status.State == TaskState.Shutdown)
+        {
+            status.Message = TaskErrors.MachineShutdown;
+        }
+
+        if (status.State > TaskState.Running)
+        {
+            _ended.TrySetResult();
+        }
+
+        return (status, outcome);
     }
 
     // Waiting for a running task returns only at its end, so nothing else would remove the error of a runtime that has recovered.

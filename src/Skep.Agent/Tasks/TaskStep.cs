@@ -116,6 +116,25 @@ internal static class TaskStep
         }
     }
 
+    /// <summary>Fails a task that has exceeded its <see cref="StartLimit"/>, once it is certain that it does not run.</summary>
+    /// <param name="blocked">The result of its last step.</param>
+    public static async Task<(TaskStatus Status, StepOutcome Outcome)> GiveUpAsync(
+        SwarmTask task, TaskStatus blocked, IController controller, TimeProvider time, CancellationToken ct)
+    {
+        try
+        {
+            await controller.ShutdownAsync(ct);
+        }
+        catch (TaskTemporaryException)
+        {
+            // A successor would get its addresses and volumes while it may be running. The status names the runtime's error.
+            return (blocked, StepOutcome.Retry);
+        }
+
+        var failure = new TaskRejectedException(TaskErrors.StartTimeout(blocked.Err));
+        return (await EndedAsync(task, controller, failure, time, ct), StepOutcome.Moved);
+    }
+
     private static async Task<TaskStatus> EndedAsync(
         SwarmTask task, IController controller, Exception e, TimeProvider time, CancellationToken ct)
     {

@@ -61,6 +61,16 @@ internal sealed class Worker : IAsyncDisposable
     /// <summary>The displays of this node's tasks.</summary>
     public TaskDisplays Displays { get; }
 
+    /// <summary>While set, no task starts. Those that wait start after the boot, or are replaced when the node is down.</summary>
+    public bool IsShuttingDown
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>The tasks that are no longer assigned, and may still be stopping.</summary>
+    public IEnumerable<SwarmTask> Removing => _removing.Values;
+
     /// <summary>The managers of this node's tasks.</summary>
     public IEnumerable<TaskManager> Managers => _managers.Values;
 
@@ -175,9 +185,11 @@ internal sealed class Worker : IAsyncDisposable
     public async Task RemoveAllAsync(CancellationToken ct)
     {
         await ApplyAsync(new AssignmentsMessage { Type = AssignmentsMessage.Types.Type.Complete }, ct);
-        // An unavailable engine may never list its containers.
-        await Task.WhenAll(_background.Keys.Where(task => task != _removingOrphans)).WaitAsync(ct);
+        await UntilRemovedAsync().WaitAsync(ct);
     }
+
+    /// <summary>Waits for the removals that have begun, except that of orphans: an unavailable engine may never list them.</summary>
+    public Task UntilRemovedAsync() => Task.WhenAll(_background.Keys.Where(task => task != _removingOrphans));
 
     public async ValueTask DisposeAsync()
     {
@@ -327,7 +339,9 @@ internal sealed class Worker : IAsyncDisposable
             return reason;
         }
 
-        return Volumes is null || _startedWithoutLeader.ContainsKey(task.Id) ? null : await Volumes.WhyWaitAsync(task, isStarting, ct);
+        string? ofVolumes =
+            Volumes is null || _startedWithoutLeader.ContainsKey(task.Id) ? null : await Volumes.WhyWaitAsync(task, isStarting, ct);
+        return IsShuttingDown ? "its machine is shutting down" : ofVolumes;
     }
 
     private static bool IsInterim(TaskStatus status, SwarmTask task) =>

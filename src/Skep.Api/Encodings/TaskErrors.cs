@@ -19,6 +19,9 @@ public static class TaskErrors
     /// <summary>The message that the leader gives a COMPLETE task whose node reports a stop by its engine in the same way.</summary>
     public const string UncertainExit = "finished, or stopped with its engine";
 
+    /// <summary>The message of a task that its node has stopped on its own.</summary>
+    public const string MachineShutdown = "stopped by a shutdown of its machine";
+
     /// <summary>The error of a STARTING task that would be unhealthy, but for the start period of its service's defaults.</summary>
     public const string NotHealthyYet = "its health check is failing, and has 10 minutes from the start to pass; see the service's logs";
 
@@ -37,6 +40,7 @@ public static class TaskErrors
     public const string ProcessExited = "the container's process has exited";
 
     private const string NotResponding = " is not responding: ";
+    private const string StartTimeoutPrefix = "the start timed out: ";
     private const string ExitPrefix = "task: non-zero exit";
 
     // Texts in errors of engines and registries about images that cannot be pulled.
@@ -55,6 +59,12 @@ public static class TaskErrors
 
     public static string Exit(int code, string? cause = null) =>
         string.IsNullOrEmpty(cause) ? $"{ExitPrefix} ({code})" : $"{ExitPrefix} ({code}): {cause}";
+
+    public static string StartTimeout(string lastError) => StartTimeoutPrefix + lastError;
+
+    public static bool IsStartTimeout(string error) => error.StartsWith(StartTimeoutPrefix, StringComparison.Ordinal);
+
+    public static bool IsMachineShutdown(TaskStatus? status) => status?.Message == MachineShutdown;
 
     public static string EngineUnresponsive(string socket, string reason) => $"the engine at {socket}{NotResponding}{reason}";
 

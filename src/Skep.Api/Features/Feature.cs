@@ -110,6 +110,9 @@ public sealed record Feature(Version Since)
     /// <summary>Generated values, packages and the sources of the catalog. It needs a finalized upgrade.</summary>
     public static Feature Catalog { get; } = new(Release04);
 
+    /// <summary>Sending its logs and its network state for a bug report. The node needs it.</summary>
+    public static Feature Diagnostics { get; } = new(Release04);
+
     /// <param name="version">A version of Skep, such as 0.3.1 or 0.4.0-rc.1; null for a Docker Engine.</param>
     public bool IsIn(string? version)
     {

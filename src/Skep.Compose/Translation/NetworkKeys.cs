@@ -60,11 +60,27 @@ internal sealed class NetworkKeys
                 AddAddress(attachment, keys["ipv4_address"], AddressFamily.InterNetwork);
                 AddAddress(attachment, keys["ipv6_address"], AddressFamily.InterNetworkV6);
             }
+            AddOptions(attachment, keys["driver_opts"]);
         }
         service.Spec.Task.Networks.Add(attachments.OrderBy(static attachment => attachment.Target, StringComparer.Ordinal));
         if (attachments.Count > 1 && attachments.Find(static a => a.Target is EngineNetworks.Host or EngineNetworks.Bridge) is { } local)
         {
             service["networks"].Error($"a task on the network {local.Target} cannot have other networks; remove it or the others");
+        }
+    }
+
+    private static void AddOptions(NetworkAttachmentConfig attachment, Setting options)
+    {
+        foreach (Setting option in options.Entries)
+        {
+            if (option is { Key: OverlayNetworks.SysctlsOption, Text: { } sysctls })
+            {
+                attachment.DriverAttachmentOpts[option.Key] = sysctls;
+            }
+            else
+            {
+                option.Whole().Warning("ignored: the interface has the default setting");
+            }
         }
     }
 

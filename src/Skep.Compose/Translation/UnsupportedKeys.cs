@@ -39,7 +39,6 @@ internal static class UnsupportedKeys
         [Service + "volumes.tmpfs"] = OtherType,
         [Service + "volumes.volume"] = OtherType,
         [Service + "volumes.bind.selinux"] = "the path is not relabeled; on nodes with SELinux, label it with chcon",
-        [Attachment + "driver_opts"] = "the interface has the default settings",
         [Attachment + "gw_priority"] = DefaultRoute,
         [Attachment + "mac_address"] = "each task gets its own MAC address",
         [Attachment + "priority"] = DefaultRoute,

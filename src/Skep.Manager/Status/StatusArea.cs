@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Manager.Alerts;
 using Skep.Manager.Connections;
+using Skep.Manager.Diagnosis;
 using Skep.Manager.History;
 using Skep.Manager.Incidents;
 using Skep.Manager.Listing;
@@ -35,6 +36,7 @@ public sealed class StatusArea
             IsDiskFull = () => manager.Members.IsDiskFull,
         });
         manager.AddService(new PlansService(store, tasks.Fleet, time));
+        manager.AddService(new DiagnosticsService(manager, nodes.Broker, host.Diagnose));
         manager.AddLeaderLoops(new FailureRecorderLoop(store, time, manager.Logger<FailureRecorderLoop>()));
         manager.Problems
             .Add(() => NodeProblems.Find(store, Why.Digest, quorum.Managers.Describe()))

@@ -2,7 +2,7 @@ using Skep.Networking.Wanted;
 
 namespace Skep.Networking.Kernel;
 
-/// <summary>Keeps Skep's nftables table and its iptables rules as wanted.</summary>
+/// <summary>Keeps Skep's nftables table and its rules in other firewalls as wanted.</summary>
 internal sealed class FirewallSync
 {
     private readonly HashSet<string> _chainsWithRule = [];
@@ -52,6 +52,7 @@ internal sealed class FirewallSync
     {
         await Nftables.RunAsync(NftScript.Delete);
         await Iptables.SyncAsync(isActive: false);
+        await DockerTable.SyncAsync(isActive: false);
     }
 
     private static async Task<bool> TryChangeAsync(Changes changes, SyncReport report)
@@ -80,7 +81,8 @@ internal sealed class FirewallSync
         }
         try
         {
-            foreach ((string chain, bool wasInserted) in await Iptables.SyncAsync(isActive: true))
+            Dictionary<string, bool> ofDocker = await DockerTable.SyncAsync(isActive: true);
+            foreach ((string chain, bool wasInserted) in ofDocker.Concat(await Iptables.SyncAsync(isActive: true)))
             {
                 if (!_chainsWithRule.Add(chain) && wasInserted)
                 {

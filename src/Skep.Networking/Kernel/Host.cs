@@ -26,9 +26,7 @@ internal static class Host
     public static void Configure(bool ipv6)
     {
         Write($"{Four}/ip_forward", "1");
-
-        // The kernel uses the higher of the two settings: 0 is off, 1 strict, 2 loose.
-        Write($"{Four}/conf/{Reserved.TransitLink}/rp_filter", Read($"{Four}/conf/all/rp_filter") == "0" ? "0" : "2");
+        LoosenSourceCheck(Reserved.TransitLink);
         if (ipv6 && Read($"{Six}/all/forwarding") == "0")
         {
             // With forwarding, a link ignores router advertisements, and the machine would lose its default route.
@@ -39,6 +37,13 @@ internal static class Host
             Write($"{Six}/all/forwarding", "1");
         }
     }
+
+    /// <summary>Lets a link receive packets from addresses that other links lead to.</summary>
+    /// <remarks>The kernel uses the higher of the link's setting and the machine's: 0 is off, 1 strict, 2 loose.</remarks>
+    public static void LoosenSourceCheck(string link) =>
+        Write($"{Four}/conf/{link}/rp_filter", Read($"{Four}/conf/all/rp_filter") == "0" ? "0" : "2");
+
+    public static void EnableForwarding(string link) => Write($"{Four}/conf/{link}/forwarding", "1");
 
     public static void Set(TransitSetting setting, bool isOn) =>
         Write($"{Four}/conf/{Reserved.TransitLink}/{setting.Name}", isOn ? "1" : "0");

@@ -46,7 +46,7 @@ internal sealed class LinkSync
         _areEntriesApplied = report.Errors.Count == errors;
     }
 
-    /// <summary>Removes the routing rules and all tunnels, with which their routes and entries go.</summary>
+    /// <summary>Removes the routing rules, the bridges' filters, and all tunnels, with which their routes and entries go.</summary>
     /// <exception cref="IOException">A request failed.</exception>
     public static void Remove()
     {
@@ -58,7 +58,13 @@ internal sealed class LinkSync
         {
             Links.Delete(link);
         }
+        foreach (Link bridge in Links.List().Values.Where(IsBridge))
+        {
+            BridgeGuard.Remove(bridge);
+        }
     }
+
+    private static bool IsBridge(Link link) => link.Name.StartsWith(Reserved.BridgePrefix, StringComparison.Ordinal);
 
     private static bool IsTunnel(Link link) => link.Kind == "vxlan" && link.Name.StartsWith(Reserved.LinkPrefix, StringComparison.Ordinal);
 
@@ -105,6 +111,10 @@ internal sealed class LinkSync
                     links.Remove(link.Name);
                     (link, wasChanged) = Ensure(tunnel, links, wanted);
                 }
+                if (tunnel.Network is { } network && (wasChanged || !IsReady(tunnel.Name)))
+                {
+                    BridgeGuard.Install(links[network.Bridge], network);
+                }
                 ready[tunnel.Name] = link;
                 _areEntriesApplied &= !wasChanged && IsReady(tunnel.Name);
                 if (wasChanged && IsReady(tunnel.Name))
@@ -143,6 +153,11 @@ internal sealed class LinkSync
                 bool isConfigured = bridge is { IsUp: true, CallsFirewall: true } && bridge.Mac.Equals(Addresses.GatewayMac);
                 ChangeIf(!isConfigured, () => Links.ConfigureBridge(bridge));
                 ChangeIf(link.Master != bridge.Index || link.Learns, () => Links.Attach(link, bridge));
+                if (network.IsInternal)
+                {
+                    // Podman turns it off, but responses to routers and to the clients of published ports are forwarded.
+                    Host.EnableForwarding(bridge.Name);
+                }
             }
 
             int mtu = tunnel.Network is null ? tunnel.Mtu : Math.Max(Math.Max(tunnel.Mtu, link.Mtu), LargestMtuOn(tunnel.Network, links));
@@ -184,9 +199,9 @@ internal sealed class LinkSync
         bool publishes = wanted.All<PortBackend>().Any();
         HashSet<int> bridges =
         [
-            .. links.Values.Where(
-                l => l.Name.StartsWith(Reserved.BridgePrefix, StringComparison.Ordinal) || (publishes && l.Name == "docker0"))
-                .Select(static l => l.Index),
+            .. from link in links.Values
+               where IsBridge(link) || (publishes && link.Name is "docker0" or "podman0" or "cni-podman0")
+               select link.Index,
         ];
         foreach (Link port in links.Values.Where(l => l is { Kind: "veth", Hairpins: false } && bridges.Contains(l.Master)))
         {

@@ -66,6 +66,10 @@ internal static class Links
         NetlinkSocket.Route, NewLink, NetlinkSocket.Create,
         [.. Header(0), .. Attribute(Name, name), .. Nested(Info, Attribute(Kind, "wireguard"))]);
 
+    public static void CreateBridge(string name, int mtu) => NetlinkSocket.Request(
+        NetlinkSocket.Route, NewLink, NetlinkSocket.Create,
+        [.. Header(0, Up), .. Attribute(Name, name), .. Attribute(Mtu, (uint)mtu), .. Nested(Info, Attribute(Kind, "bridge"))]);
+
     public static void Delete(Link link) => Rtnetlink.Delete(DeleteLink, Header(link.Index));
 
     public static void SetUp(Link link, int mtu) => Change(Header(link.Index, Up), Attribute(Mtu, (uint)mtu));

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Text;
 using Skep.Linux;
 using Skep.Linux.Netlink;
 using Skep.Networking.Wanted;
@@ -10,6 +12,7 @@ internal static class Nftables
 {
     private const ushort GetRules = 0xa07, GetElements = 0xa0d, GetGeneration = 0xa10;
     private const ushort GenerationId = 1, TableName = 1, SetName = 2, Elements = 3;
+    private const ushort RuleChain = 2, RuleHandle = 3, RuleUserData = 7;
     private const int HeaderBytes = 4;
 
     private static readonly byte[] OfTable = [1 /* inet */, 0, 0, 0, .. Attribute(TableName, Ruleset.Name)];
@@ -35,6 +38,15 @@ internal static class Nftables
         {
             return false;
         }
+    }
+
+    /// <summary>The rules of a chain of another table, and whether they have Skep's comment; none if there is no such chain.</summary>
+    public static List<(ulong Handle, bool IsOurs)> ListRules(byte family, string table, string chain)
+    {
+        byte[] comment = [0, (byte)(Ruleset.Name.Length + 1), .. Encoding.ASCII.GetBytes(Ruleset.Name), 0];
+        return Dump(GetRules, [family, 0, 0, 0, .. Attribute(TableName, table), .. Attribute(RuleChain, chain)]).ConvertAll(rule => (
+            BinaryPrimitives.ReadUInt64BigEndian(Find(rule.AsSpan(HeaderBytes), RuleHandle)),
+            Find(rule.AsSpan(HeaderBytes), RuleUserData).SequenceEqual(comment)));
     }
 
     private static List<byte[]> Dump(ushort type, byte[] request) =>

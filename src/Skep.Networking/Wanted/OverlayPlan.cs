@@ -34,6 +34,10 @@ internal static class OverlayPlan
         if (task is { Address: { } address, ListensOnHost: false })
         {
             yield return new LiveAddress(address);
+            if (task.Attachments.Count == 0 && !address.IsIPv6())
+            {
+                yield return new Element("on_default_bridge", $"{address}");
+            }
         }
         foreach ((OverlayNetwork network, IPAddress four, IPAddress? six) in task.Attachments)
         {
@@ -54,6 +58,10 @@ internal static class OverlayPlan
             {
                 yield return new LiveAddress(own);
                 yield return new Element($"hairpin{IPFamily.Of(own)}", $"{own} . {own}");
+                foreach (OverlayNetwork other in task.Attachments.Select(static a => a.Network).Where(n => n != network && !n.IsInternal))
+                {
+                    yield return new Element($"multihomed{IPFamily.Of(own)}", $"{Ruleset.Quoted(other.Bridge)} . {own}");
+                }
             }
 
             // The engine's proxy for these ports is a process of the host.

@@ -22,6 +22,7 @@ internal static class Ruleset
     private static readonly string IsOurs = $"ct mark & {Marks.AnyMask} == {Marks.Allowed}";
     private static readonly string IsViaPeer = $"ct mark & {Marks.ViaPeerMask} == {Marks.ViaPeer}";
     private static readonly string MarkReply = $"ct direction reply {IsViaPeer} meta mark set ct mark";
+    private static readonly string FromPeer6 = $"iifname {Transit} meta nfproto ipv6 ct direction original {IsViaPeer}";
     private static readonly string ToRouted = $"ip daddr {RouteAddress.Range}";
 
     /// <summary>Each set's and map's name, and its declaration.</summary>
@@ -39,6 +40,7 @@ internal static class Ruleset
         Set("exposed6", "ipv6_addr . inet_proto . inet_service"),
         Set("bound_loopback", "ipv4_addr"),
         Set("bound_targets", "inet_proto . inet_service"),
+        Set("on_default_bridge", "ipv4_addr"),
         Map("peer_marks", "type ether_addr : mark"),
         Map("routed", "type ipv4_addr . inet_service : ipv4_addr . inet_service"),
         .. IPFamily.Both.SelectMany<IPFamily, (string, string)>(static f =>
@@ -47,6 +49,7 @@ internal static class Ruleset
             Set($"peer_addresses{f}", $"{f.Type} . {f.Type}"),
             Set($"edge{f}", f.Type),
             Set($"hairpin{f}", $"{f.Type} . {f.Type}"),
+            Set($"multihomed{f}", $"ifname . {f.Type}"),
             Map($"vips{f}", $"type ifname . {f.Type} : verdict"),
             Map($"backends{f}", $"type {f.Type} . mark : {f.Type}"),
         ]),
@@ -198,11 +201,22 @@ internal static class Ruleset
         [
             // The engine translates a port on the loopback before the kernel would drop a neighbor's packet to that address.
             "iifname != \"lo\" ip daddr @bound_loopback drop",
-            $"iifname {Bridges} ether daddr {Addresses.GatewayMac.Text()} fib saddr . iif oif missing drop",
+            $"iifname {Bridges} ether daddr {Addresses.GatewayMac.Text()} fib saddr . iif oif missing jump foreign_source",
             .. IPFamily.Both.Select(
                 static f => $"udp dport @tunnel_ports iifname != @uplink {f.Ip} saddr @peers{f} fib saddr . iif oif missing drop"),
-            MarkReply,
         ]),
+
+        // Podman gives a container a default route on each network, so a response may leave through another one than its request came.
+        ("foreign_source", null,
+        [
+            .. IPFamily.Both.Select(static f => $"ct direction reply ct status dnat iifname . {f.Ip} saddr @multihomed{f} return"),
+            "drop",
+        ]),
+
+        // firewalld's reverse path filter for IPv6 has the priority 10, and looks up the route with the packet's mark. A request from a
+        // peer passes it only with the peer's mark, and must be routed without. For its reply, it is the other way around.
+        ("before_rpfilter", "type filter hook prerouting priority 5", [$"{FromPeer6} meta mark set ct mark"]),
+        ("after_rpfilter", "type filter hook prerouting priority 15", [$"{FromPeer6} meta mark set 0", MarkReply]),
         ("route_output", "type route hook output priority -150",
         [
             MarkReply,
@@ -232,6 +246,10 @@ internal static class Ruleset
             // The engine forwards anything that is routed to the target of a published port. The rule cannot name the container, whose
             // address is unknown until it has started.
             "oifname @engine_bridges iifname != @engine_bridges meta l4proto . th dport @bound_targets ct direction original "
+                + "ct status & dnat == 0 drop",
+
+            // Podman has no such rule, and Docker's are gone after a flush.
+            "oifname @engine_bridges iifname != @engine_bridges ip daddr @on_default_bridge ct direction original "
                 + "ct status & dnat == 0 drop",
 
             // Ports in host mode, which the engine translates.
@@ -272,6 +290,9 @@ internal static class Ruleset
             // A peer's mark would route the tunnel's own packet into the tunnel again.
             $"oifname {OwnLinks} meta mark set {Marks.Allowed}",
         ]),
+
+        // BridgeGuard needs the mark, which another firewall may have changed since.
+        ("into_bridges", "type filter hook postrouting priority 1000", [$"oifname {Bridges} meta mark set {Marks.Allowed}"]),
     ];
 
     private static string PickSlot(int count) => $"meta mark set numgen random mod {count} offset {Marks.FirstSlot}";

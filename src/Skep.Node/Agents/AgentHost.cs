@@ -20,6 +20,7 @@ using Skep.Node.Disks;
 using Skep.Node.Edge;
 using Skep.Node.Metrics;
 using Skep.Node.Packages;
+using Skep.Node.Preflight;
 using Skep.Node.Services;
 using Skep.Node.Services.Router;
 using Skep.Node.StateFiles;
@@ -32,6 +33,8 @@ namespace Skep.Node.Agents;
 /// <summary>The worker side of this node: agent, executors and certificate renewal.</summary>
 internal sealed partial class AgentHost : IAsyncDisposable
 {
+    private static readonly TimeSpan FirstCheckTimeout = TimeSpan.FromSeconds(2);
+
     private readonly StateDirectory _state;
     private readonly NodeIdentitySource _source;
     private readonly TimeProvider _time;
@@ -54,6 +57,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
     private readonly OtlpLogExport? _logExport;
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
+    private volatile KeyValuePair<string, string>[] _healthLabels = [];
 
     public AgentHost(NodeContext node, Func<string?> managerFromHere, Func<bool> signOwnCertificate)
     {
@@ -127,7 +131,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
                     .. NodeAgent.DisplayLabels, .. _upgrade.Labels, .. NodeServices.Labels(options), .. _dataPath.State.Labels,
                     .. edge?.Labels ?? [], .. Agent.Network.EncryptionLabels, .. HostAccessFlag.Labels(options.AllowHostAccess),
                     new(NodeTraits.DiskLabel, disk), new(SkepMark.EngineLabel, SkepMark.Version),
-                    new(SkepMark.BootLabel, Linux.BootId.OfMachine),
+                    new(SkepMark.BootLabel, Linux.BootId.OfMachine), .. _healthLabels,
                 ],
                 GenericResources = [.. GenericResourceFlag.Parse(options.GenericResources)],
                 DataPlaneSocket = options.DataPlaneSocket,
@@ -139,6 +143,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
                 OnPorts = _feed is null ? null : _feed.SetPorts,
                 LogRetention = options.LogRetention,
                 ExportLogs = _logExport is null ? null : _logExport.Add,
+                Diagnose = node.Diagnose,
                 Random = random,
                 Time = time,
             },
@@ -182,7 +187,16 @@ internal sealed partial class AgentHost : IAsyncDisposable
     }
 
     /// <summary>Reports this machine's health to the managers.</summary>
-    public void ReportHealth(NodeHealthReport report) => _agent.ReportHealth(report);
+    public void ReportHealth(IReadOnlyList<CheckResult> found)
+    {
+        _agent.ReportHealth(new() { Findings = { found.Select(static result => result.ToFinding()) } });
+        KeyValuePair<string, string>[] labels = [.. found.SelectMany(static result => result.Labels())];
+        if (!labels.SequenceEqual(_healthLabels))
+        {
+            _healthLabels = labels;
+            _agent.RefreshDescription();
+        }
+    }
 
     /// <exception cref="NodeStartException">The router's ports cannot be opened.</exception>
     public async Task StartAsync(CancellationToken starting)
@@ -255,6 +269,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
             await TryCleanUpAsync(GiveUpDataPathAsync, ct);
         }
 
+        await CheckBeforeFirstTaskAsync(ct);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task[] parts = [_agent.RunAsync(ending.Token), _dataPath.RunAsync(_time, ending.Token)];
         Task first = await Task.WhenAny(parts);
@@ -270,11 +285,26 @@ internal sealed partial class AgentHost : IAsyncDisposable
         }
     }
 
+    // A node gets the waiting tasks as soon as it registers. But it must register in time, however slow a check is.
+    private async Task CheckBeforeFirstTaskAsync(CancellationToken ct)
+    {
+        if (_dataPath.State.Path is null)
+        {
+            return;
+        }
+        Task<IReadOnlyList<CheckResult>> checks = PreflightRun.RunForPlacementAsync(_options, ct);
+        await Task.WhenAny(checks, Task.Delay(FirstCheckTimeout, _time, ct));
+        if (checks.IsCompletedSuccessfully)
+        {
+            _healthLabels = [.. (await checks).SelectMany(static result => result.Labels())];
+        }
+    }
+
     private bool TrafficOutlivesDaemon()
     {
         // A daemon that restarts itself for an upgrade comes back, even in a terminal.
         bool isExpectedBack = Restart.IsCompleted || !_options.IsInteractive();
-        return isExpectedBack && !_earlier.MayRunWithoutTrafficProcess;
+        return isExpectedBack && !_options.IsMachineStopping() && !_earlier.MayRunWithoutTrafficProcess;
     }
 
     // Rules that nothing updates would keep capturing published ports.

@@ -102,7 +102,7 @@ internal static class DataPathProbe
         }
     }
 
-    private static List<MachineLink> Links()
+    public static List<MachineLink> Links()
     {
         // Iface Destination Gateway Flags RefCnt Use Metric Mask …
         string? defaultLink = Table("route").Where(static row => row is [_, "00000000", _, _, _, _, _, "00000000", ..])

@@ -1,4 +1,5 @@
 using Skep.Api;
+using Skep.Linux;
 
 namespace Skep.Node.Disks;
 
@@ -29,6 +30,10 @@ internal readonly record struct DiskSpace(long UsedBytes, long AvailableBytes)
             return null;
         }
     }
+
+    /// <summary>Also true if this process cannot tell.</summary>
+    public static bool AreOnOneFileSystem(string first, string second) =>
+        (FileStatus.Of(first), FileStatus.Of(second)) is not ({ } a, { } b) || a.Device == b.Device;
 
     /// <summary>"93 % of 20 GiB". It changes rarely, because each change is reported to the leader.</summary>
     public override string ToString() => $"{Math.Floor(100.0 * UsedBytes / Math.Max(1, SizeBytes))} % of {ByteSizes.Format(SizeBytes)}";

@@ -7,8 +7,8 @@ using Skep.V1;
 namespace Skep.Node.Disks;
 
 /// <summary>
-/// Watches the disks of the state directory and of the engine's data root. It reports one that is nearly full, and frees the engine's by
-/// removing unused images.
+/// Watches the disks of the state directory, of the engine's data root and of its images. It reports one that is nearly full, and frees
+/// the one that has the images by removing those that are unused.
 /// </summary>
 /// <param name="report">Receives the findings after each measurement.</param>
 internal sealed partial class DiskWatch(
@@ -16,6 +16,7 @@ internal sealed partial class DiskWatch(
 {
     private const string State = "state";
     private const string Engine = "engine";
+    private const string Images = "images";
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
@@ -48,7 +49,7 @@ internal sealed partial class DiskWatch(
     private async Task CheckAsync(CancellationToken ct)
     {
         Measure();
-        if (Array.Find(_disks, static d => d is { Kind: Engine, Space.IsNearlyFull: true }) is not { } full)
+        if (Array.Find(_disks, static d => d is { HasImages: true, Space.IsNearlyFull: true }) is not { } full)
         {
             return;
         }
@@ -67,9 +68,12 @@ internal sealed partial class DiskWatch(
 
     private void Measure()
     {
-        static Disk[] At(string kind, string? directory) =>
-            !string.IsNullOrEmpty(directory) && DiskSpace.Of(directory) is { } space ? [new(kind, directory, space)] : [];
-        Disk[] disks = [.. At(State, stateDirectory), .. At(Engine, engine.DataRoot)];
+        static Disk[] At(string kind, string? directory, bool hasImages = false) =>
+            !string.IsNullOrEmpty(directory) && DiskSpace.Of(directory) is { } space ? [new(kind, directory, space, hasImages)] : [];
+        (string? dataRoot, string? imageRoot) = (engine.DataRoot, engine.ImageRoot);
+        bool areApart = dataRoot is not null && imageRoot is not null && !DiskSpace.AreOnOneFileSystem(dataRoot, imageRoot);
+        Disk[] ofImages = areApart ? At(Images, imageRoot, hasImages: true) : [];
+        Disk[] disks = [.. At(State, stateDirectory), .. At(Engine, dataRoot, hasImages: ofImages.Length == 0), .. ofImages];
         foreach (Disk disk in disks)
         {
             bool wasFull = _disks.Any(d => d.Kind == disk.Kind && d.Space.IsNearlyFull);
@@ -96,12 +100,17 @@ internal sealed partial class DiskWatch(
     [LoggerMessage(EventId = 2723, Level = LogLevel.Warning, Message = "Failed to remove unused images: {Reason}")]
     private static partial void LogNotFreed(ILogger logger, string reason);
 
-    private sealed record Disk(string Kind, string Directory, DiskSpace Space)
+    private sealed record Disk(string Kind, string Directory, DiskSpace Space, bool HasImages)
     {
-        public string Text => Kind == Engine
-            ? $"{Space} used under {Directory}, the engine's data root. The node removes unused images that it pulled; "
-                + "docker system df shows what else uses the space"
-            : $"{Space} used under {Directory}, the state directory. When it is full, the node rejects new tasks and a manager "
-                + "cannot write its log: free space, or enlarge the disk";
+        private const string Removal = "The node removes unused images that it pulled; docker system df shows what else uses the space";
+
+        public string Text => $"{Space} used under {Directory}, " + Kind switch
+        {
+            Images => $"where containerd keeps the images and the containers' writable layers. {Removal}",
+            Engine when HasImages => $"the engine's data root. {Removal}",
+            Engine => "the engine's data root, which has the volumes and the containers' logs: free space, or enlarge the disk",
+            _ => "the state directory. When it is full, the node rejects new tasks and a manager cannot write its log: free space, or "
+                + "enlarge the disk",
+        };
     }
 }

@@ -71,6 +71,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
             ImageDirectory = FormerManagerBlobs.DirectoryIn(node.State),
             IncidentFile = Path.Combine(node.State.Root, "incidents"),
             UsageFile = Path.Combine(node.State.Root, "usage-history"),
+            Diagnose = node.Diagnose,
             Groups = log.Groups,
             Fleet = services.Fleet,
             LeaderLoops = services.LeaderLoops,

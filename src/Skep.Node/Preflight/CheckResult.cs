@@ -21,9 +21,31 @@ public enum CheckLevel
 /// <param name="Text">What was found, what was expected, and the fix.</param>
 public sealed record CheckResult(string Name, CheckLevel Level, string Text)
 {
-    /// <summary>The line for users: <c>ERROR port: 4242 is in use by …</c></summary>
-    public string ToLine() => CheckLine.Of(ToFinding());
+    internal bool HasTimedOut { get; init; }
 
-    /// <summary>The result as it is reported to managers.</summary>
-    internal CheckFinding ToFinding() => new() { Name = Name, Level = (CheckFinding.Types.Level)Level, Text = Text };
+    /// <summary>If set, the node gets no new tasks on overlay networks.</summary>
+    internal string? WhyNoNetworks { get; init; }
+
+    internal string? WhyRouterIsClosed { get; init; }
+
+    /// <summary>The line for users: <c>ERROR port: 4242 is in use by …</c></summary>
+    public string ToLine() => CheckLine.Of(Named(Name));
+
+    /// <summary>The result as it is reported to managers. Their status lists the findings about networks.</summary>
+    internal CheckFinding ToFinding() => Named(WhyNoNetworks is null ? Name : CheckLine.Network);
+
+    /// <summary>The engine labels that tell the scheduler and the routes' status of it.</summary>
+    internal IEnumerable<KeyValuePair<string, string>> Labels()
+    {
+        if (WhyNoNetworks is not null)
+        {
+            yield return new(DataPathLabels.Blocked, WhyNoNetworks);
+        }
+        if (WhyRouterIsClosed is not null)
+        {
+            yield return new(RouterLabel.Closed, WhyRouterIsClosed);
+        }
+    }
+
+    private CheckFinding Named(string name) => new() { Name = name, Level = (CheckFinding.Types.Level)Level, Text = Text };
 }

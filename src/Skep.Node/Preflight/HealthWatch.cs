@@ -7,6 +7,9 @@ internal sealed partial class HealthWatch : IAsyncDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
+    /// <summary>While a finding keeps tasks or requests away from the node, its fix should show soon.</summary>
+    private static readonly TimeSpan BlockedPeriod = TimeSpan.FromSeconds(10);
+
     /// <summary>The expensive checks run once in this many periods.</summary>
     private const int RarePeriods = 30;
 
@@ -48,6 +51,7 @@ internal sealed partial class HealthWatch : IAsyncDisposable
             try
             {
                 Take(await PreflightRun.RunAsync(_options, ignored, withRare: run++ % RarePeriods == 0, ct));
+                timer.Period = _latest.Values.Any(static result => result.Labels().Any()) ? BlockedPeriod : Period;
             }
             catch (NodeStartException e)
             {
@@ -60,7 +64,8 @@ internal sealed partial class HealthWatch : IAsyncDisposable
 
     private void Take(IReadOnlyList<CheckResult> results)
     {
-        foreach (CheckResult result in results)
+        // A check that times out on a busy machine has not found the problem gone.
+        foreach (CheckResult result in results.Where(static result => !result.HasTimedOut))
         {
             CheckLevel before = _latest.TryGetValue(result.Name, out CheckResult? former) ? former.Level : CheckLevel.Ok;
             _latest[result.Name] = result;

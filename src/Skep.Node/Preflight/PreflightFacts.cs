@@ -2,7 +2,10 @@ using System.Net;
 using Docker.Swarmkit.V1;
 using Skep.Identity.Files;
 using Skep.Linux;
+using Skep.Networking.Model;
 using Skep.Node.Addresses;
+using Skep.Node.Agents;
+using Skep.Node.DataPaths;
 using Skep.Node.Preflight.Facts;
 using Skep.Node.Services;
 using Skep.Node.StateFiles;
@@ -14,6 +17,8 @@ internal sealed class PreflightFacts
 {
     private readonly Lazy<StateFacts> _state;
     private readonly Lazy<Task<ManagerResponse>> _manager;
+    private readonly Lazy<Task<DataPathState>> _dataPath;
+    private readonly Lazy<Task<EngineResponse>> _engine;
 
     /// <param name="ct">Cancelled at the end of the run.</param>
     public PreflightFacts(NodeOptions options, CancellationToken ct)
@@ -21,7 +26,18 @@ internal sealed class PreflightFacts
         Options = options;
         _state = new(() => StateProbe.Read(options.StateDirectory));
         _manager = new(() => ProbeManagerAsync(ct));
+        _engine = new(() => EngineProbe.ProbeAsync(NodeExecutors.EngineSocket(options.EngineAddress), ct));
+        _dataPath = new(
+            async () => DataPathChoice.Choose(await DataPathProbe.ReadAsync(options, Part == NodePart.Manager, OtherManagers(), null, ct)));
     }
+
+    /// <summary>Whether the machine has the node's WireGuard link.</summary>
+    public static bool IsEncrypting => MachineInterfaces.List().Any(static link => link.Name == Reserved.WireGuardLink);
+
+    /// <summary>The data path that the node would choose.</summary>
+    public Task<DataPathState> DataPath => _dataPath.Value;
+
+    public Task<EngineResponse> Engine => _engine.Value;
 
     public NodeOptions Options { get; }
 
@@ -38,14 +54,33 @@ internal sealed class PreflightFacts
     /// <exception cref="NodeStartException">A flag is invalid.</exception>
     public IReadOnlyList<WantedPort> Ports()
     {
-        List<WantedPort> ports =
-        [
-            Port("--listen-remote-api", Listen, byManagersOnly: true),
-            .. NodeServices.Ports(Options.ServiceFlags).Select(port => Port(port.Flag, port.Address, port.IsForManagersOnly)),
-        ];
+        List<WantedPort> ports = [.. Listeners().Select(port => Port(port.Flag, port.Address, port.IsForManagersOnly))];
         if (Options.MetricsAddress is { } metrics)
         {
             ports.Add(Port("--listen-metrics", ListenAddress.Parse(metrics, "--listen-metrics")));
+        }
+        return ports;
+    }
+
+    /// <summary>The ports that other machines connect to over IPv4.</summary>
+    public List<InboundPort> InboundPorts(DataPath? path)
+    {
+        List<MachineLink> links = DataPathProbe.Links().FindAll(static link => !link.IsLoopback && !LinkNames.IsForContainers(link.Name));
+        bool Serves(MachineLink link, IPAddress address) =>
+            ListenAddress.IsWildcard(address) || (!address.IsIPv6() && link.Addresses.Contains(address));
+        List<InboundPort> ports =
+        [
+            .. from port in Listeners()
+               where !port.IsForManagersOnly || Part != NodePart.Worker
+               let names = links.Where(link => Serves(link, port.Address.Address)).Select(static link => link.Name).ToList()
+               where names.Count > 0
+               select new InboundPort(port.Flag, port.Address.Port, "tcp", names),
+        ];
+        if (path is { IsIPv6: false })
+        {
+            ports.Add(IsEncrypting
+                ? new("--wireguard-port", Options.WireGuardPort, "udp", [path.Uplink])
+                : new("--data-path-port", path.Port, "udp", [path.Uplink]));
         }
         return ports;
     }
@@ -73,6 +108,9 @@ internal sealed class PreflightFacts
             : [];
         return known.Length == 0 && Options.JoinAddress is { } join ? [join] : known;
     }
+
+    private IEnumerable<ServicePort> Listeners() =>
+        NodeServices.Ports(Options.ServiceFlags).Prepend(new("--listen-remote-api", Listen, IsForManagersOnly: true));
 
     private WantedPort Port(string flag, IPEndPoint listen, bool byManagersOnly = false) =>
         new(flag, listen, byManagersOnly, HolderOf(listen));

@@ -3,6 +3,7 @@ using Skep.Identity;
 using Skep.Identity.Certificates;
 using Skep.Identity.Files;
 using Skep.Identity.Tokens;
+using Skep.Networking.Firewalls;
 using Skep.Node.Addresses;
 using Skep.Node.Agents;
 using Skep.Node.DataPaths;
@@ -19,6 +20,9 @@ public static class PreflightRun
     /// <summary>The timeout of one check. All run concurrently, so a run takes under two seconds.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1.6);
 
+    /// <summary>Listing thousands of rules takes longer, and a machine that has them needs this check most.</summary>
+    private static readonly TimeSpan FirewallTimeout = TimeSpan.FromSeconds(15);
+
     private static readonly Check[] All =
     [
         new(ClusterCheck.Name, IsRare: true, static (run, _) => Task.FromResult(Cluster(run))),
@@ -29,6 +33,7 @@ public static class PreflightRun
         new(PermissionsCheck.Name, IsRare: false, static (run, _) => Task.FromResult(Permissions(run))),
         new(EngineCheck.Name, IsRare: false, EngineAsync),
         new(NetworkCheck.Name, IsRare: false, NetworkAsync),
+        new(FirewallCheck.Name, IsRare: false, FirewallAsync) { Timeout = FirewallTimeout },
         new(CapacityChecks.ResourcesName, IsRare: false, static (_, _) => Task.FromResult(CapacityChecks.Resources(
             Environment.ProcessorCount,
             MachineCapacity.Load(),
@@ -81,6 +86,10 @@ public static class PreflightRun
         }
     }
 
+    /// <summary>Runs only the checks that can keep tasks away from the node.</summary>
+    internal static Task<IReadOnlyList<CheckResult>> RunForPlacementAsync(NodeOptions options, CancellationToken ct) =>
+        RunAsync(options, [.. options.IgnoredChecks, .. Names.Except([EngineCheck.Name, FirewallCheck.Name])], withRare: false, ct);
+
     /// <summary>Rejects unknown check names.</summary>
     /// <exception cref="NodeStartException">A check does not exist.</exception>
     internal static void CheckNames(IEnumerable<string> ignored)
@@ -96,12 +105,12 @@ public static class PreflightRun
         try
         {
             // Some calls cannot be cancelled, such as those to a disk that hangs: the wait for them can.
-            return await Task.Run(() => check.Run(run, ending), ending).WaitAsync(Timeout, ct);
+            return await Task.Run(() => check.Run(run, ending), ending).WaitAsync(check.Timeout, ct);
         }
         catch (Exception e) when (!ct.IsCancellationRequested && e is not NodeStartException)
         {
-            string why = e is TimeoutException ? $"no response within {Timeout.TotalSeconds} s" : e.GetBaseException().Message;
-            return new CheckResult(check.Name, CheckLevel.Ok, $"unknown: {why}");
+            string why = e is TimeoutException ? $"no response within {check.Timeout.TotalSeconds} s" : e.GetBaseException().Message;
+            return new CheckResult(check.Name, CheckLevel.Ok, $"unknown: {why}") { HasTimedOut = e is TimeoutException };
         }
     }
 
@@ -145,15 +154,36 @@ public static class PreflightRun
     private static async Task<CheckResult> EngineAsync(PreflightFacts run, CancellationToken ct)
     {
         string socket = NodeExecutors.EngineSocket(run.Options.EngineAddress);
-        return EngineCheck.Decide(
-            socket, await EngineProbe.ProbeAsync(socket, ct), EngineProbe.IsInstalled, Environment.UserName);
+        EngineResponse response = await run.Engine;
+        return response == EngineResponse.Nothing && EngineProbe.ExpectsPodman(socket)
+            ? EngineCheck.AdvisePodman(socket)
+            : EngineCheck.Decide(socket, response, EngineProbe.IsInstalled, Environment.UserName);
+    }
+
+    private static async Task<CheckResult> FirewallAsync(PreflightFacts run, CancellationToken ct)
+    {
+        Networking.Model.DataPath? path = (await run.DataPath).Path;
+        List<InboundPort> ports = run.InboundPorts(path);
+        if (ports.Count == 0 && path is null)
+        {
+            return new(FirewallCheck.Name, CheckLevel.Ok, "not needed: no other machine connects to this node");
+        }
+        if (!Environment.IsPrivilegedProcess)
+        {
+            return new(FirewallCheck.Name, CheckLevel.Ok, "unknown: only root can read the rules; run sudo swarmd preflight to find out");
+        }
+        HostFirewall firewall = await HostFirewall.ReadAsync();
+
+        // A frozen engine must not hide what the firewall blocks.
+        await Task.WhenAny(run.Engine, Task.Delay(Timeout, ct));
+        bool hasPodman = run.Engine.IsCompletedSuccessfully && await run.Engine == EngineResponse.Podman;
+        return FirewallCheck.Decide(firewall, new(ports, path is not null, HasPeers: run.OtherManagers().Count > 0, hasPodman));
     }
 
     private static async Task<CheckResult> NetworkAsync(PreflightFacts run, CancellationToken ct)
     {
         NodeOptions options = run.Options;
-        DataPathState state = DataPathChoice.Choose(
-            await DataPathProbe.ReadAsync(options, run.Part == NodePart.Manager, run.OtherManagers(), null, ct));
+        DataPathState state = await run.DataPath;
         string? why = state.Path is null ? null : DataPathLock.HolderOf(options.StateDirectory) switch
         {
             DataPathHolder.ThisNode => null,
@@ -167,8 +197,7 @@ public static class PreflightRun
 
     private static async Task<string?> WhyNoWireGuardAsync(NodeOptions options)
     {
-        bool hasLink = MachineInterfaces.List().Any(static link => link.Name == Networking.Model.Reserved.WireGuardLink);
-        return !hasLink && DataPathNeedsProbe.IsBound(options.WireGuardPort)
+        return !PreflightFacts.IsEncrypting && DataPathNeedsProbe.IsBound(options.WireGuardPort)
             ? $"UDP port {options.WireGuardPort} is in use; choose another with --wireguard-port"
             : (await Networking.Encryption.WireGuardSupport.ProbeAsync()).WhyMissing;
     }
@@ -201,5 +230,8 @@ public static class PreflightRun
     /// <summary>One check.</summary>
     /// <param name="IsRare">Whether it is expensive or uses the network, so that a running node repeats it rarely.</param>
     /// <param name="Run">Gathers the facts and decides.</param>
-    private sealed record Check(string Name, bool IsRare, Func<PreflightFacts, CancellationToken, Task<CheckResult>> Run);
+    private sealed record Check(string Name, bool IsRare, Func<PreflightFacts, CancellationToken, Task<CheckResult>> Run)
+    {
+        public TimeSpan Timeout { get; init; } = PreflightRun.Timeout;
+    }
 }

@@ -66,7 +66,7 @@ public static class Feasibility
         {
             return FeasibilityFilters.Labels;
         }
-        if ((look & FeasibilityFilters.DataPath) != 0 && task.UsesBuiltInServices && LacksDataPath(node.Node))
+        if ((look & FeasibilityFilters.DataPath) != 0 && task.UsesBuiltInServices && LacksDataPath(task, node.Node))
         {
             return FeasibilityFilters.DataPath;
         }
@@ -107,7 +107,7 @@ public static class Feasibility
 
     /// <summary>Whether a node accepts new tasks at all.</summary>
     public static bool IsReady(Node node) =>
-        node.Status?.State == NodeStatus.Types.State.Ready
+        node.Status?.State == NodeStatus.Types.State.Ready && !NodeTraits.IsShuttingDown(node.Description)
         && (node.Spec?.Availability ?? NodeSpec.Types.Availability.Active) == NodeSpec.Types.Availability.Active;
 
     /// <summary>Whether a task's platform matches the node's. Architecture aliases are equal, and empty matches any.</summary>
@@ -146,14 +146,16 @@ public static class Feasibility
         {
             return FeasibilityFilters.NetworkKind;
         }
-        return (look & FeasibilityFilters.DataPath) != 0 && LacksDataPath(node) ? FeasibilityFilters.DataPath : FeasibilityFilters.None;
+        bool lacksDataPath = (look & FeasibilityFilters.DataPath) != 0 && LacksDataPath(task, node);
+        return lacksDataPath ? FeasibilityFilters.DataPath : FeasibilityFilters.None;
     }
 
     private static bool ProvidesNetworks(TaskRequirements task, Node skepNode) => task.UnsupportedNetwork is null
         && (task.EncryptedNetwork is null || EncryptionLabels.AppliedBy(skepNode).Phase == V1.EncryptionPhase.Require);
 
-    private static bool LacksDataPath(Node node) =>
-        SkepMark.IsOn(node) && (DataPathLabels.EndpointOf(node) is null || EncryptionLabels.IsCutOff(node));
+    private static bool LacksDataPath(TaskRequirements task, Node node) =>
+        SkepMark.IsOn(node) && (DataPathLabels.EndpointOf(node) is null || EncryptionLabels.IsCutOff(node)
+            || (task.NeedsEngine && DataPathLabels.ValueOf(node, DataPathLabels.Blocked).Length > 0));
 
     private static bool HasResources(TaskRequirements task, NodeState node)
     {

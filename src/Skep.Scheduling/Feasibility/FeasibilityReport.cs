@@ -58,6 +58,9 @@ public static class FeasibilityReport
                 to.AddRange(task.Volumes.Released.Where(v => v.NodeId == node.Id)
                     .Select(v => new FeasibilityFailure(filter, $"volume {v.Volume}", "an empty volume", "the data that was released")));
                 break;
+            case FeasibilityFilters.Ready when NodeTraits.IsShuttingDown(node.Description):
+                to.Add(new(filter, "availability", "READY and ACTIVE", "shut down"));
+                break;
             case FeasibilityFilters.Ready:
                 to.Add(new(
                     filter,

@@ -31,8 +31,12 @@ internal static class NetworkReport
             string required = NameOf(other.InUseOn);
             return new(filter, $"network {other.Name} is in use on {required}s", $"a {required}", $"a {NameOf(kind)}");
         }
-        string why = DataPathLabels.ValueOf(
-            node, DataPathLabels.EndpointOf(node) is null ? DataPathLabels.Unavailable : EncryptionLabels.Unavailable);
+        string why = DataPathLabels.ValueOf(node, node switch
+        {
+            _ when DataPathLabels.EndpointOf(node) is null => DataPathLabels.Unavailable,
+            _ when IsBlocked(node) => DataPathLabels.Blocked,
+            _ => EncryptionLabels.Unavailable,
+        });
         return new(
             filter,
             task.Networks.Count > 0 ? $"overlay network {task.Networks[0].Name}" : "label skep.uses",
@@ -53,6 +57,10 @@ internal static class NetworkReport
         if (filter == FeasibilityFilters.Network && task.UnsupportedNetwork is null)
         {
             return $"Encrypt the traffic between nodes: {Specs.OverlayNetworks.EncryptCommand}.";
+        }
+        if (filter == FeasibilityFilters.DataPath && IsBlocked(node))
+        {
+            return "Change the node's firewall or engine; sudo swarmd preflight on that machine says how.";
         }
         if (filter == FeasibilityFilters.DataPath)
         {
@@ -81,6 +89,8 @@ internal static class NetworkReport
 
     private static string Move(RequiredNetwork network) =>
         $"stop all tasks on network {network.Name} and start this service first";
+
+    private static bool IsBlocked(Node node) => DataPathLabels.ValueOf(node, DataPathLabels.Blocked).Length > 0;
 
     // Later agents advertise either a data path or the reason why they have none.
     private static bool IsReleased(Node node) => DataPathLabels.ValueOf(node, DataPathLabels.Unavailable).Length == 0

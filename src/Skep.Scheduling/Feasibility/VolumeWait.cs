@@ -60,6 +60,11 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
         if (!Feasibility.IsReady(node.Node))
         {
             string state = StateOf(node.Node);
+            if (state is "shutting down" or "down" && NodeTraits.IsShuttingDown(node.Node.Description))
+            {
+                string boot = $"The task continues with its data when {name} has booted. {rejoined}{restore}";
+                return new($"{where}, which was shut down", boot + release);
+            }
             string start = state is "drained" or "paused" ? $"To continue with the data: swarmctl node activate {name}. "
                 : $"Start swarmd on {name}, and the task continues with its data. {rejoined}{restore}";
             return new($"{where}, which is {(state == "unknown" ? "not registered yet" : state)}", start + release);
@@ -78,6 +83,7 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
     {
         (NodeStatus.Types.State.Ready, NodeSpec.Types.Availability.Drain) => "drained",
         (NodeStatus.Types.State.Ready, NodeSpec.Types.Availability.Pause) => "paused",
+        (NodeStatus.Types.State.Ready, _) when NodeTraits.IsShuttingDown(node.Description) => "shutting down",
         (NodeStatus.Types.State.Ready, _) => "ready",
         (NodeStatus.Types.State.Down, _) => "down",
         (NodeStatus.Types.State.Disconnected, _) => "disconnected",

@@ -97,7 +97,7 @@ public static class SpecBuilder
     {
         string[] names =
         [
-            SkepLabels.Workdir.Name, SkepLabels.Ingress.Name, .. DataLabels.All.Select(static label => label.Name),
+            SkepLabels.Workdir.Name, SkepLabels.Swap.Name, SkepLabels.Ingress.Name, .. DataLabels.All.Select(static label => label.Name),
             .. SkepLabels.FlagLabels.Select(static label => label.Name).Except(flags.Entries(F.Label.Remove, PairList.SplitNames)),
         ];
         KeyValuePair<string, string>[] kept = [.. annotations.Labels.Where(label => names.Contains(label.Key))];

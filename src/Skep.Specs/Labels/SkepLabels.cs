@@ -42,6 +42,9 @@ public readonly struct SkepLabels
     /// <summary>The value of <see cref="Defaults"/> that turns them off.</summary>
     public const string OfSwarm = "swarm";
 
+    /// <summary>The value of <see cref="Swap"/> that managers set.</summary>
+    public const string Limited = "limited";
+
     /// <summary>The value of <see cref="Pull"/>.</summary>
     public const string Never = "never";
 
@@ -68,6 +71,12 @@ public readonly struct SkepLabels
     /// neither a record of admission nor a particular node.
     /// </summary>
     public static readonly ServiceLabel Workdir = Row(new("skep.workdir", Level: 0, ReplacesTasks: true));
+
+    /// <summary>Gives process tasks only as much swap as their memory limit. Managers set it with a service's first limit.</summary>
+    public static readonly ServiceLabel Swap = Row(new(
+        "skep.swap", Level: 0, ReplacesTasks: true,
+        Validate: static value => value is Limited or "unlimited" ? null
+            : $"label skep.swap is {UserText.Quote(UserText.Short(value))}: expected {Limited} or unlimited"));
 
     /// <summary>
     /// Which nodes respond on the service's ingress ports. Managers set it when a service gets its first such port. Without it, nodes with

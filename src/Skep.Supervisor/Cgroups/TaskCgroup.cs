@@ -134,11 +134,17 @@ internal sealed class TaskCgroup(IReadOnlyList<string> directories, uint ownUid)
         string directory = tree.DirectoryOf(Controller.Memory, request.TaskId);
         if (!File.Exists(directory + "/memory.max"))
         {
-            return Set(directory, "memory.limit_in_bytes", Text(request.MemoryBytes));
+            // Version 1 limits memory and swap together.
+            return Set(directory, "memory.limit_in_bytes", Text(request.MemoryBytes))
+                ?? LimitSwap("memory.memsw.limit_in_bytes", 2 * Math.Min(request.MemoryBytes, long.MaxValue / 2));
         }
         // If memory is exhausted, the kernel should kill the whole task and not only some of its processes.
         CgroupFiles.Write(directory + "/memory.oom.group", "1");
-        return Set(directory, "memory.max", Text(request.MemoryBytes));
+        return Set(directory, "memory.max", Text(request.MemoryBytes)) ?? LimitSwap("memory.swap.max", request.MemoryBytes);
+
+        // A kernel that does not account for swap lacks the file. Container engines then omit this default, too.
+        string? LimitSwap(string file, long bytes) =>
+            request.LimitsSwap && File.Exists($"{directory}/{file}") ? Set(directory, file, Text(bytes)) : null;
     }
 
     private static string? LimitCpu(CgroupTree tree, StartRequest request)

@@ -87,6 +87,9 @@ internal sealed record LogRequest(
 internal sealed record Welcome(
     ushort Version, int Pid, bool MemoryLimits, bool CpuLimits, bool PidLimits, string CgroupText)
 {
+    /// <summary>Whether it knows <see cref="StartRequest.LimitsSwap"/>. Earlier releases neither write nor read this field.</summary>
+    public bool SwapLimits { get; init; } = true;
+
     public void Write(WireWriter w)
     {
         w.U32(Wire.Magic);
@@ -96,6 +99,7 @@ internal sealed record Welcome(
         w.Flag(CpuLimits);
         w.Flag(PidLimits);
         w.Text(CgroupText);
+        w.Flag(SwapLimits);
     }
 
     public static Welcome Read(ref WireReader r)
@@ -104,6 +108,6 @@ internal sealed record Welcome(
         {
             throw new WireException("the server at this socket is not a supervisor");
         }
-        return new Welcome(r.U16(), r.I32(), r.Flag(), r.Flag(), r.Flag(), r.Text());
+        return new Welcome(r.U16(), r.I32(), r.Flag(), r.Flag(), r.Flag(), r.Text()) { SwapLimits = !r.AtEnd && r.Flag() };
     }
 }

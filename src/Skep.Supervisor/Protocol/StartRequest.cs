@@ -68,6 +68,9 @@ internal sealed record StartRequest
     /// <summary>The memory limit; 0 for none.</summary>
     public long MemoryBytes { get; init; }
 
+    /// <summary>Whether the task gets only as much swap as its memory limit. The field is last, and is written only if it is set.</summary>
+    public bool LimitsSwap { get; init; }
+
     /// <summary>The CPU limit in 10^-9 cores; 0 for none.</summary>
     public long NanoCpus { get; init; }
 
@@ -122,6 +125,10 @@ internal sealed record StartRequest
         w.I64(NanoCpus);
         w.I64(Pids);
         w.I64(LogMaxBytes);
+        if (LimitsSwap)
+        {
+            w.Flag(true);
+        }
     }
 
     public static StartRequest Read(ref WireReader r) => new()
@@ -148,6 +155,7 @@ internal sealed record StartRequest
         NanoCpus = r.I64(),
         Pids = r.I64(),
         LogMaxBytes = r.I64(),
+        LimitsSwap = !r.AtEnd && r.Flag(),
     };
 
     /// <summary>What is invalid in this request, or null.</summary>

@@ -42,6 +42,7 @@ internal static class ClusterCommands
     public static Command All() => CommandFactory.Group(
         "cluster", "Manage the cluster: its status, settings, backups and upgrades",
         ClusterBackupCommand.Make(),
+        ClusterDiagnoseCommand.Make(),
         CommandFactory.Make("inspect", "Inspect a cluster", InspectAsync, Words),
         CommandFactory.Make("ls", "List clusters", ListAsync, Filter, Quiet),
         ClusterMarkDownCommand.Make(),

@@ -45,6 +45,7 @@ internal static class InstallCommand
         RefuseOtherCluster(before, given, options);
         var service = DaemonService.OfThisMachine(options.StateDirectory);
         bool runs = await service.RunsAsync(ct);
+        bool createsCluster = options.JoinAddress is null && !Directory.Exists(Path.Combine(options.StateDirectory, "certificates"));
         await CheckMachineAsync(options, ct);
         (string binaries, bool changed) = InstalledBinaries.Place();
         Print("binaries", $"{binaries}: {string.Join(", ", InstalledBinaries.Names)}");
@@ -71,7 +72,12 @@ internal static class InstallCommand
             await StartAsync(service, binaries, runs && before.Length > 0 && settings != before ? before : null, ct);
         }
         Print("service", $"{service.Name} {(runs && !changed ? "is already running; nothing changed" : "is running")}");
-        await PrintNextStepsAsync(options, ct);
+        OwnCluster? own = await OwnCluster.QueryAsync(options, ct);
+        PrintNextSteps(options, own);
+        if (createsCluster && own is { IsForThisMachineOnly: false })
+        {
+            await EncryptionOffer.MakeAsync(options, ct);
+        }
     }
 
     /// <summary>Refuses a user who is not root.</summary>
@@ -164,10 +170,10 @@ internal static class InstallCommand
         Print("group", $"{Group}: its members can use swarmctl here without sudo (sudo usermod -aG {Group} NAME, then log in again)");
     }
 
-    private static async Task PrintNextStepsAsync(NodeOptions options, CancellationToken ct)
+    private static void PrintNextSteps(NodeOptions options, OwnCluster? own)
     {
         Console.WriteLine();
-        if (await OwnCluster.QueryAsync(options, ct) is not { } own)
+        if (own is null)
         {
             Console.WriteLine(
                 File.Exists(options.ControlSocket)

@@ -20,18 +20,21 @@ internal sealed record OwnCluster(Cluster Cluster, string Address)
     /// <summary>Whether that is an address that only this machine reaches.</summary>
     public bool IsForThisMachineOnly => IPEndPoint.TryParse(Address, out IPEndPoint? address) && IPAddress.IsLoopback(address.Address);
 
+    /// <summary>Opens a channel to the control socket.</summary>
+    public static GrpcChannel Connect(NodeOptions options) => GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
+    {
+        HttpHandler = new SocketsHttpHandler
+        {
+            ConnectCallback = async (_, token) => new NetworkStream(
+                await UnixSocket.ConnectAsync(options.ControlSocket, token), ownsSocket: true),
+        },
+        DisposeHttpClient = true,
+    });
+
     /// <summary>Queries the control socket; null if this machine has no manager, or there is no leader.</summary>
     public static async Task<OwnCluster?> QueryAsync(NodeOptions options, CancellationToken ct)
     {
-        using var channel = GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
-        {
-            HttpHandler = new SocketsHttpHandler
-            {
-                ConnectCallback = async (_, token) => new NetworkStream(
-                    await UnixSocket.ConnectAsync(options.ControlSocket, token), ownsSocket: true),
-            },
-            DisposeHttpClient = true,
-        });
+        using GrpcChannel channel = Connect(options);
         DateTime until = DateTime.UtcNow + Timeout;
         while (File.Exists(options.ControlSocket) && DateTime.UtcNow < until)
         {

@@ -15,6 +15,9 @@ internal sealed class SystemdService(Func<string, string[], CancellationToken, T
 
     private const string OwnUnit = "/etc/systemd/system/" + Unit;
 
+    // Podman's containers are scopes in machine.slice, which systemd would stop at a shutdown while swarmd is still withdrawing them.
+    private const string PodmanOrder = "/etc/systemd/system/libpod-.scope.d/swarmd.conf";
+
     public override string Name => Unit;
 
     /// <summary>The unit file for the binaries in a directory.</summary>
@@ -39,6 +42,8 @@ internal sealed class SystemdService(Func<string, string[], CancellationToken, T
         {
             WholeFile.Write(OwnUnit, Encoding.UTF8.GetBytes(text), WholeFile.Public);
         }
+        Directory.CreateDirectory(Path.GetDirectoryName(PodmanOrder)!);
+        WholeFile.Write(PodmanOrder, Encoding.UTF8.GetBytes($"[Unit]\nBefore={Unit}\n"), WholeFile.Public);
         await SystemctlAsync(["daemon-reload"], ct);
         return changes;
     }
@@ -83,6 +88,10 @@ internal sealed class SystemdService(Func<string, string[], CancellationToken, T
     {
         _ = await run("systemctl", ["disable", "--now", "--quiet", Unit], ct);
         File.Delete(OwnUnit);
+        if (File.Exists(PodmanOrder))
+        {
+            File.Delete(PodmanOrder);
+        }
         await SystemctlAsync(["daemon-reload"], ct);
     }
 

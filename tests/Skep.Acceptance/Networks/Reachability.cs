@@ -82,6 +82,15 @@ internal static class Reachability
         Assert.True(echo is null, $"{type} to {new IPEndPoint(address, port)} received {echo}");
     }));
 
+    /// <summary>Asserts that a machine of the LAN does not reach a task, even with a route to its address.</summary>
+    /// <param name="network">Null for the engine's default bridge.</param>
+    public static async Task IsClosedToAsync(this LanTask task, LanMachine neighbor, string? network)
+    {
+        IPAddress address = network is null ? IPAddress.Parse((await task.RunAsync("hostname -i")).Ok.Trim()) : task.AddressOn(network);
+        await neighbor.RunAsync($"ip route replace {address} via {task.Node.Address}");
+        await neighbor.Network.CannotReachAsync(address, EchoServer.Port);
+    }
+
     /// <summary>Waits until a name has exactly these addresses.</summary>
     public static Task ResolvesAsync(this LanTask from, string name, params IEnumerable<IPAddress> addresses)
     {

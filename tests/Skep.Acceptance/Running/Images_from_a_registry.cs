@@ -147,8 +147,7 @@ public sealed class Images_from_a_registry : IAsyncLifetime
         await C.AnswersAsync();
         Assert.Equal("loaded old present previous renamed", await BuildsAsync());
 
-        string filler = Path.Combine(DataRoot, "filler");
-        _ = (await Shell.RunAsync("fallocate", ["-l", $"{new DriveInfo(DataRoot).AvailableFreeSpace - (10 << 20)}", filler])).Ok;
+        string filler = await FillAsync(DataRoot);
         await MetricAsync(@"skep_agent_images_removed_total\S* 1\b");
         Assert.Equal("loaded present previous renamed", await BuildsAsync());
         await MetricAsync("""skep_agent_disk_nearly_full\{[^}]*disk="engine"[^}]*\} 1\b""");
@@ -158,6 +157,44 @@ public sealed class Images_from_a_registry : IAsyncLifetime
 
         File.Delete(filler);
         await StatusAsync(status => !status.Contains(DataRoot, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task With_the_containerd_store_images_are_removed_for_containerds_disk_and_not_for_the_data_root()
+    {
+        await _engine!.DisposeAsync();
+        _engine = await DockerEngine.StartAsync(EngineBuild.CurrentWithContainerdStore, _net!.Wrapper);
+        await _engine.StopAsync();
+        string images = Path.Combine(DataRoot, "containerd", "daemon");
+        foreach (string disk in (string[])[DataRoot, images])
+        {
+            _ = (await Shell.RunAsync("mount", ["--mkdir", "-t", "tmpfs", "-o", $"size={DiskMiB}m", "tmpfs", disk])).Ok;
+        }
+        await _engine.StartAgainAsync();
+        await C.Manager.DisposeAsync();
+        C.Manager.Set("--engine-addr", "unix://" + _engine.Socket);
+        C.Manager.Start();
+        await C.AnswersAsync();
+        await PushAsync("old", "old");
+        _ = (await DeployAsync("create", "--name", "short", "--image", App + ":old")).Ok;
+        await C.RunsAsync("short", 1);
+        await C.RemoveAsync("short");
+
+        await FillAsync(DataRoot);
+        await StatusAsync(text => text.Contains($"{DataRoot}, the engine's data root, which has the volumes", StringComparison.Ordinal));
+        await MetricAsync(@"skep_agent_images_removed_total\S* 0\b");
+
+        await FillAsync(images);
+        await StatusAsync(status => status.Contains($"{images}, where containerd keeps the images", StringComparison.Ordinal));
+        await MetricAsync(@"skep_agent_images_removed_total\S* 1\b");
+    }
+
+    // Returns the file that fills it.
+    private static async Task<string> FillAsync(string disk)
+    {
+        string filler = Path.Combine(disk, "filler");
+        _ = (await Shell.RunAsync("fallocate", ["-l", $"{new DriveInfo(disk).AvailableFreeSpace - (10 << 20)}", filler])).Ok;
+        return filler;
     }
 
     private Task StatusAsync(Func<string, bool> isExpected) => Wait.Until(

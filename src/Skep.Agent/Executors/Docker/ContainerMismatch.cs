@@ -95,7 +95,8 @@ internal static class ContainerMismatch
 
     // The engine then leaves out the address, as the task has asked.
     private static bool DisablesIPv6(SwarmTask task) =>
-        task.Spec.Container.Sysctls.Any(static s => s.Key.EndsWith(".disable_ipv6", StringComparison.Ordinal) && s.Value == "1");
+        task.Spec.Container.Sysctls.Any(static s => s.Key.EndsWith(".disable_ipv6", StringComparison.Ordinal) && s.Value == "1")
+        || task.Networks.SelectMany(InterfaceSysctls.Of).Any(static entry => entry.EndsWith(".disable_ipv6=1", StringComparison.Ordinal));
 
     private static string? VolumeName(SpecMount mount) =>
         mount.Type == SpecMount.Types.Type.Volume && mount.Source.Length > 0 ? mount.Source : null;

@@ -38,14 +38,14 @@ internal sealed class ContainerOverlays
 
     /// <summary>Adds the networks to the request for the container; only the first, if the engine accepts no more there.</summary>
     /// <remarks>Docker 28 ignores the MAC address of a network that is connected later, and chooses a random one.</remarks>
-    public void AddTo(CreateContainerParameters request, Version version)
+    public void AddTo(CreateContainerParameters request, Version version, bool isPodman)
     {
         if (!Any)
         {
             return;
         }
 
-        IEnumerable<Attachment> atCreation = version >= SeveralNetworksSince ? _attachments : _attachments.Take(1);
+        IEnumerable<Attachment> atCreation = isPodman || version >= SeveralNetworksSince ? _attachments : _attachments.Take(1);
         request.NetworkingConfig = new() { EndpointsConfig = atCreation.ToDictionary(static a => a.Network.Bridge, EndpointOf) };
         request.HostConfig!.DNS = [$"{Gateway}", .. request.HostConfig.DNS ?? []];
     }
@@ -82,7 +82,8 @@ internal sealed class ContainerOverlays
 
     /// <summary>Whether a start failed because the address's previous container is still stopping.</summary>
     /// <remarks>The engine reports a port that is in use with the same words in lowercase.</remarks>
-    public bool IsAddressInUse(EngineException e) => Any && e.Message.Contains("Address already in use", StringComparison.Ordinal);
+    public bool IsAddressInUse(EngineException e) => Any && (e.Message.Contains("Address already in use", StringComparison.Ordinal)
+        || e.Message.Contains("is already allocated to container", StringComparison.Ordinal));
 
     /// <summary>Whether a request failed because someone removed one of the engine's networks.</summary>
     public bool IsMissingNetwork(EngineException e) => Any && e.StatusCode == HttpStatusCode.NotFound

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Docker.DotNet.Models;
 using Docker.Swarmkit.V1;
+using Skep.Agent.Executors.Docker.Podman;
 using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -27,6 +28,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private readonly string _name;
     private readonly ContainerWatch _watch;
     private readonly ContainerHealth _health;
+    private readonly PodmanHealthTimer _healthTimer;
     private readonly ContainerStop _stop;
     private readonly ContainerProcess _process;
     private readonly ContainerFiles _files;
@@ -39,6 +41,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
 
     // False for a container that an earlier run of the daemon has started.
     private bool _hasRequestedStart;
+    private string _sysctlWarning = "";
 
     public DockerController(SwarmTask task, ITaskDependencies dependencies, EngineServices services)
     {
@@ -48,6 +51,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         services.BuiltInClients.Add(this, task);
         _watch = new ContainerWatch(_name, task.Id, services);
         _health = new ContainerHealth(task, services);
+        _healthTimer = new PodmanHealthTimer(services);
         _files = new ContainerFiles(services.Engine, _name);
         _mounts = new ContainerMounts(task, dependencies, _overlays, services);
         _engineApi = new ContainerEngineApi(task, services);
@@ -60,7 +64,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     }
 
     /// <summary>The engine's warnings when it created the container, and this node's.</summary>
-    public string Remarks => $"{_creation.Warnings} {_engineApi.Remark}".Trim();
+    public string Remarks => $"{_creation.Warnings} {_engineApi.Remark} {_sysctlWarning}".Trim();
 
     public string? ContainerId { get; private set; }
 
@@ -82,7 +86,9 @@ internal sealed class DockerController : IController, IReachableController, IExe
             ContainerValues.Expand(_task, _dependencies), _services.Options.StateDirectory, _services.Files.Mounts(_task), version);
         await _engineApi.AddToAsync(request, ct);
         _mounts.AddDisplay(request);
-        _overlays.AddTo(request, version);
+        bool isPodman = await Engine.IsPodmanAsync(ct);
+        _overlays.AddTo(request, version, isPodman);
+        _sysctlWarning = InterfaceSysctls.AddTo(request, _task, hasOption: !isPodman && version >= InterfaceSysctls.OptionSince);
         if (_sharedNetwork is not null)
         {
             request.HostConfig!.NetworkMode = await _sharedNetwork.FindModeAsync(ct);
@@ -174,21 +180,23 @@ internal sealed class DockerController : IController, IReachableController, IExe
 
             await KeepEngineApiAsync(container, ct);
             await RequireSharedNetworkAsync(container, ct);
-            switch (container.State!.Health?.Status)
+            switch (_healthTimer.HasGivenUp ? "unhealthy" : container.State!.Health?.Status)
             {
                 case "healthy":
                     _watch.ForgetFailedCheck();
                     return;
                 case "unhealthy" when _health.IsInStartPeriod(container):
+                    await _healthTimer.RunIfDueAsync(container, ct);
                     throw new TaskTemporaryException(TaskErrors.NotHealthyYet);
                 case "unhealthy":
                     await ShutdownAsync(ct);
                     throw new TaskRejectedException(_health.DescribeUnhealthy(container));
                 case "starting" when _health.HasFullVolume(container):
+                    await _healthTimer.RunIfDueAsync(container, ct);
                     throw new TaskTemporaryException(TaskErrors.VolumeFull);
             }
 
-            await _watch.NextAsync(inspection, ct);
+            await _watch.NextAsync(inspection, ct, await _healthTimer.RunIfDueAsync(container, ct));
             inspection = await _watch.InspectAsync(ct);
         }
     }
@@ -237,7 +245,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
 
             await KeepEngineApiAsync(container, ct);
             await RequireSharedNetworkAsync(container, ct);
-            if (_health.IsUnhealthy(container))
+            if (_health.IsUnhealthy(container) || _healthTimer.HasGivenUp)
             {
                 _health.MarkUnhealthy();
                 await _dependencies.ReportProblemAsync(_health.DescribeFailingCheck(container));
@@ -247,7 +255,8 @@ internal sealed class DockerController : IController, IReachableController, IExe
             }
 
             await _dependencies.ReportProblemAsync(FindProblem(inspection));
-            await _watch.NextAsync(inspection, ct, _sharedNetwork is null ? _health.PollInterval : SharedNetwork.CheckInterval);
+            TimeSpan? poll = _sharedNetwork is null ? _health.PollInterval : SharedNetwork.CheckInterval;
+            await _watch.NextAsync(inspection, ct, new[] { poll, await _healthTimer.RunIfDueAsync(container, ct) }.Min());
         }
     }
 

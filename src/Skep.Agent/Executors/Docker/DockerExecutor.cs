@@ -16,8 +16,11 @@ namespace Skep.Agent.Executors.Docker;
 /// <summary>Runs tasks as containers of a Docker-compatible engine at a unix socket.</summary>
 public sealed class DockerExecutor : IExecutor
 {
+    private static readonly TimeSpan PodmanInfoLifetime = TimeSpan.FromMinutes(10);
+
     private readonly EngineServices _services;
     private readonly ILogger _logger;
+    private (SystemInfoResponse Info, int Outages, long ReadAt)? _podmanInfo;
 
     // Tasks that were started since the node started. They are recorded until leftovers have been removed, because their containers are not
     // leftovers.
@@ -61,8 +64,11 @@ public sealed class DockerExecutor : IExecutor
     /// </summary>
     public (long Fetches, long Loads) ImageFailures => _services.Images.Failures;
 
-    /// <summary>The directory of the engine's images and containers; null until the engine has been described.</summary>
+    /// <summary>The directory of the engine's volumes and containers; null until the engine has been described.</summary>
     public string? DataRoot { get; private set; }
+
+    /// <summary>The directory of its images; null if they are in <see cref="DataRoot"/>, as far as this node can tell.</summary>
+    public string? ImageRoot { get; private set; }
 
     /// <summary>
     /// Removes images that this node has pulled or loaded, the oldest first. It keeps those of containers and tasks, the last two of each
@@ -90,7 +96,8 @@ public sealed class DockerExecutor : IExecutor
 
     public async Task<NodeDescription> DescribeAsync(CancellationToken ct)
     {
-        SystemInfoResponse info = await Request((c, token) => c.System.GetSystemInfoAsync(token), ct);
+        SystemInfoResponse info = await ReadInfoAsync(ct);
+        ImageRoot = await ContainerdRoot.FindAsync(info, ct);
         DataRoot = info.DockerRootDir;
         _services.Resolvers.AreReadable = !(info.SecurityOptions ?? []).Any(static o => o.Split(',')[0] is "name=selinux" or "name=userns");
         var description = new NodeDescription
@@ -183,6 +190,21 @@ public sealed class DockerExecutor : IExecutor
         _services.Images.Dispose();
         _services.Engine.Dispose();
         _services.Files.Release();
+    }
+
+    // Podman searches the package database for each response, which takes it seconds of CPU.
+    private async Task<SystemInfoResponse> ReadInfoAsync(CancellationToken ct)
+    {
+        (EngineClient engine, TimeProvider time) = (_services.Engine, _services.Options.Time);
+        if (_podmanInfo is { } known && known.Outages == engine.Outages && time.GetElapsedTime(known.ReadAt) < PodmanInfoLifetime)
+        {
+            await engine.PingAsync(EngineClient.RequestTimeout, ct);
+            return known.Info;
+        }
+
+        SystemInfoResponse info = await Request((c, token) => c.System.GetSystemInfoAsync(token), ct);
+        _podmanInfo = await engine.IsPodmanAsync(ct) ? (info, engine.Outages, time.GetTimestamp()) : null;
+        return info;
     }
 
     private async Task RemoveAsync(ContainerListResponse container, string taskId, CancellationToken ct)

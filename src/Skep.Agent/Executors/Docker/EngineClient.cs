@@ -15,6 +15,9 @@ namespace Skep.Agent.Executors.Docker;
 /// </summary>
 internal sealed class EngineClient : IDisposable
 {
+    /// <summary>The prefix of the paths of Podman's own API, which has its own versions.</summary>
+    public const string Libpod = "/v4.0.0/libpod";
+
     /// <summary>The timeout for an ordinary request.</summary>
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(2);
 
@@ -52,17 +55,9 @@ internal sealed class EngineClient : IDisposable
     }
 
     /// <summary>The version of the API that is used.</summary>
-    public async Task<Version> VersionAsync(CancellationToken ct)
-    {
-        try
-        {
-            return (await OpenAsync(ct)).Version;
-        }
-        catch (Exception e) when (IsTransport(e))
-        {
-            throw Unreachable(e);
-        }
-    }
+    public async Task<Version> VersionAsync(CancellationToken ct) => (await ReachAsync(ct)).Version;
+
+    public async Task<bool> IsPodmanAsync(CancellationToken ct) => (await ReachAsync(ct)).IsPodman;
 
     /// <summary>Sends a request; the number of these requests at the same time is limited.</summary>
     public async Task<T> CallAsync<T>(
@@ -259,7 +254,19 @@ internal sealed class EngineClient : IDisposable
     }
 
     private async Task<Uri> UriAsync(string path, CancellationToken ct) =>
-        new($"/v{(await OpenAsync(ct)).Version}{path}", UriKind.Relative);
+        new(path.StartsWith(Libpod, StringComparison.Ordinal) ? path : $"/v{(await OpenAsync(ct)).Version}{path}", UriKind.Relative);
+
+    private async Task<Session> ReachAsync(CancellationToken ct)
+    {
+        try
+        {
+            return await OpenAsync(ct);
+        }
+        catch (Exception e) when (IsTransport(e))
+        {
+            throw Unreachable(e);
+        }
+    }
 
     private static async Task CheckAsync(HttpResponseMessage response, CancellationToken ct)
     {
@@ -317,7 +324,8 @@ internal sealed class EngineClient : IDisposable
             }
 
             Version version = theirs < Newest ? theirs : Newest;
-            return _session = new Session(Build(version), version);
+            bool isPodman = reported.Components?.Any(static component => component.Name == "Podman Engine") == true;
+            return _session = new Session(Build(version), version, isPodman);
         }
         finally
         {
@@ -333,5 +341,5 @@ internal sealed class EngineClient : IDisposable
             .WithTransportOptions(_transport, new EngineTransport.None()).Build();
     }
 
-    private sealed record Session(DockerClient Client, Version Version);
+    private sealed record Session(DockerClient Client, Version Version, bool IsPodman);
 }

@@ -2,7 +2,9 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using Microsoft.Extensions.Logging;
+using Skep.Agent.Executors.Docker.Podman;
 using Skep.Api;
+using Skep.Networking.Kernel;
 using Skep.Networking.Model;
 using Skep.Specs;
 
@@ -100,16 +102,22 @@ internal sealed class EngineOverlays(EngineClient engine, string stateDirectory,
 
     private async Task ProvideAsync(OverlayNetwork network, int mtu, ITaskNetwork node)
     {
-        if (await FindAsync(network.Bridge) is { } present)
+        NetworkResponse? present = await FindAsync(network.Bridge);
+        bool isPodman = await engine.IsPodmanAsync(CancellationToken.None);
+        if (present is null || !IsOurs(present) || Label(present, OverlayLabels.NetworkId) != network.Id)
         {
-            if (IsOurs(present) && Label(present, OverlayLabels.NetworkId) == network.Id)
-            {
-                return;
-            }
-
-            await RemoveLeftoverAsync(present, network);
+            await (present is null ? Task.CompletedTask : RemoveLeftoverAsync(present, network));
+            await CreateAsync(network, mtu, node, isPodman);
         }
 
+        if (isPodman)
+        {
+            PodmanNetworks.ProvideBridge(network, mtu);
+        }
+    }
+
+    private async Task CreateAsync(OverlayNetwork network, int mtu, ITaskNetwork node, bool isPodman)
+    {
         if ((await ListAsync(CancellationToken.None)).FirstOrDefault(n => n.Scope != "swarm" && Overlaps(n, network)) is { } other)
         {
             // The managers have reused the subnet of a removed network, whose tasks are still stopping.
@@ -122,10 +130,18 @@ internal sealed class EngineOverlays(EngineClient engine, string stateDirectory,
                     + $"network: docker network rm {other.Name}");
         }
 
+        if (isPodman)
+        {
+            // A prune leaves the bridge, and Podman would refuse its subnet.
+            node.RemoveBridge(network);
+        }
+
         node.CheckSubnets(network);
         try
         {
-            await engine.SendAsync(HttpMethod.Post, "/networks/create", Request(network, mtu), CancellationToken.None);
+            await (isPodman
+                ? PodmanNetworks.CreateAsync(engine, network, mtu, LabelsOf(network))
+                : engine.SendAsync(HttpMethod.Post, "/networks/create", Request(network, mtu), CancellationToken.None));
             DockerLog.NetworkCreated(logger, network.Bridge, network.Name);
         }
         catch (EngineException e)
@@ -182,7 +198,14 @@ internal sealed class EngineOverlays(EngineClient engine, string stateDirectory,
     {
         try
         {
+            bool isPodman = await engine.IsPodmanAsync(CancellationToken.None);
+            await (isPodman ? PodmanNetworks.DisconnectEndedTasksAsync(engine, network.Name) : Task.CompletedTask);
             await engine.SendAsync(HttpMethod.Delete, $"/networks/{Uri.EscapeDataString(network.ID)}", null, CancellationToken.None);
+            if (isPodman)
+            {
+                Bridges.Remove(network.Name);
+            }
+
             DockerLog.NetworkRemoved(logger, network.Name);
             return null;
         }
@@ -235,11 +258,13 @@ internal sealed class EngineOverlays(EngineClient engine, string stateDirectory,
             ["com.docker.network.bridge.enable_ip_masquerade"] = "false",
             ["com.docker.network.driver.mtu"] = $"{mtu}",
         },
-        ["Labels"] = new JsonObject
-        {
-            [ContainerLabels.StateDirectory] = stateDirectory,
-            [OverlayLabels.NetworkId] = network.Id,
-            [OverlayLabels.NetworkName] = network.Name,
-        },
+        ["Labels"] = LabelsOf(network),
+    };
+
+    private JsonObject LabelsOf(OverlayNetwork network) => new()
+    {
+        [ContainerLabels.StateDirectory] = stateDirectory,
+        [OverlayLabels.NetworkId] = network.Id,
+        [OverlayLabels.NetworkName] = network.Name,
     };
 }

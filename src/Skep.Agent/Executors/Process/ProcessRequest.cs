@@ -51,6 +51,7 @@ internal static class ProcessRequest
             Mounts = TaskMounts.Of(spec.Mounts, options),
             Files = TaskFiles.Of(spec, dependencies),
             MemoryBytes = NotBelowZero(task.Spec.Resources?.Limits?.MemoryBytes ?? 0, "resources.limits.memory_bytes"),
+            LimitsSwap = SkepLabels.Of(task)[SkepLabels.Swap] == SkepLabels.Limited,
             NanoCpus = NotBelowZero(task.Spec.Resources?.Limits?.NanoCpus ?? 0, "resources.limits.nano_cpus"),
             Pids = NotBelowZero(spec.PidsLimit, "pids_limit"),
             LogMaxBytes = options.LogMaxBytes,

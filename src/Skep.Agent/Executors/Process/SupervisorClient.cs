@@ -65,7 +65,9 @@ internal sealed class SupervisorClient(SupervisorLauncher launcher) : IAsyncDisp
     {
         try
         {
-            await RequestAsync(FrameKind.Start, request.Write, ct);
+            // A supervisor of 0.3.0 runs until its last task has ended, and would reject the field.
+            bool limitsSwap = request.LimitsSwap && (await WelcomeAsync(ct)).SwapLimits;
+            await RequestAsync(FrameKind.Start, (request with { LimitsSwap = limitsSwap }).Write, ct);
         }
         catch (SupervisorException e) when (e.Code == ReplyCode.AlreadyExists)
         {

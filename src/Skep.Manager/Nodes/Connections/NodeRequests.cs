@@ -14,9 +14,10 @@ internal sealed class NodeRequests(ConnectionBroker broker, TimeProvider time)
 {
     // A gRPC message starts with a compression flag and its length.
     private const int HeaderBytes = 5;
-    private const int MaxResponseBytes = 16 * 1024;
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
+
+    public int MaxResponseBytes { get; init; } = 16 * 1024;
 
     /// <param name="timeout">How long the node may take once it has accepted the request.</param>
     /// <returns>The node's response, or why there is none.</returns>
@@ -27,7 +28,7 @@ internal sealed class NodeRequests(ConnectionBroker broker, TimeProvider time)
         {
             return (null, "the node is a Docker Engine, which does not accept this request from managers");
         }
-        var response = new Pipe();
+        var response = new Pipe(new(pauseWriterThreshold: 4 * MaxResponseBytes));
         using TaskConnection? connection = broker.TryOpen(node.Id, request, response.Writer);
         if (connection is null)
         {
@@ -55,7 +56,7 @@ internal sealed class NodeRequests(ConnectionBroker broker, TimeProvider time)
         }
     }
 
-    private static ConnectionEnd? Parse(ReadOnlySequence<byte> response)
+    private ConnectionEnd? Parse(ReadOnlySequence<byte> response)
     {
         byte[] bytes = response.Length <= MaxResponseBytes ? response.ToArray() : [];
         if (bytes.Length < HeaderBytes || BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(1)) != bytes.Length - HeaderBytes)

@@ -46,7 +46,7 @@ internal static class EndingExplainer
             {
                 Kind = Reason.Types.Kind.NotStarted,
                 Summary = $"{where} could not start it: {text}",
-                Mend = StartRemedy(text, where),
+                Mend = TaskErrors.IsStartTimeout(text) ? $"Check the node: swarmctl node why {where}" : StartRemedy(text, where),
             },
             TaskState.Failed => new()
             {

@@ -66,12 +66,18 @@ internal static class NodeProblems
         List<string> waiting =
             [.. tasks.Where(static t => t.IsWanted() && t.Slot > 0).Select(ObjectNames.ServiceAndSlot).Order(StringComparer.Ordinal)];
         string unreplaced = waiting.Count == 0 ? "" : $", {waiting.Count} not replaced: {string.Join(", ", waiting.Take(MaxNames))}";
-        string summary =
-            LostTasks.IsDown(node) ? $"Down with {UserText.Count(tasks.Length, "task")}{unreplaced}" : "The manager does not respond";
+        const string check = "Check the machine and its network, and restart swarmd there, or remove the node.";
+        (string summary, string fix) = node switch
+        {
+            _ when NodeTraits.IsShuttingDown(node.Description) =>
+                ("The machine was shut down", "Start it, or wait for its reboot. If it has booted, check its network and swarmd."),
+            _ when LostTasks.IsDown(node) => ($"Down with {UserText.Count(tasks.Length, "task")}{unreplaced}", check),
+            _ => ("The manager does not respond", check),
+        };
         return new(
             NodeNames.Of(node),
             managers is null ? summary : $"{summary}; {ManagersSummary.Of(managers)}",
-            ExpiredNodes.FindingOf(node, now)?.Text ?? "Check the machine and its network, and restart swarmd there, or remove the node.",
+            ExpiredNodes.FindingOf(node, now)?.Text ?? fix,
             $"nodes/{node.Id}");
     }
 }

@@ -130,6 +130,7 @@ internal static class PlacementExplainer
     {
         (NodeStatus.Types.State.Ready, NodeSpec.Types.Availability.Drain) => "drained",
         (NodeStatus.Types.State.Ready, NodeSpec.Types.Availability.Pause) => "paused",
+        (NodeStatus.Types.State.Ready, _) when NodeTraits.IsShuttingDown(node.Description) => "shutting down",
         (NodeStatus.Types.State.Down, _) => "down",
         (NodeStatus.Types.State.Disconnected, _) => "disconnected",
         _ when NodeMessages.IsHeld(node) => "silent",

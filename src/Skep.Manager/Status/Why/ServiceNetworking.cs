@@ -55,8 +55,9 @@ internal static class ServiceNetworking
         return relaying.Concat(silent);
     }
 
-    /// <summary>Why a Skep node has no data path.</summary>
-    public static string WhyNoDataPath(Node node) => DataPathLabels.ValueOf(node, DataPathLabels.Unavailable) is { Length: > 0 } why
+    /// <summary>Why a Skep node has no data path, or none that containers can use.</summary>
+    public static string WhyNoDataPath(Node node) => ((string[])[DataPathLabels.Unavailable, DataPathLabels.Blocked])
+        .Select(label => DataPathLabels.ValueOf(node, label)).FirstOrDefault(static why => why.Length > 0) is { } why
         ? why[..Math.Min(why.Length, MaxLabelChars)]
         : "this version of swarmd has none; upgrade the node";
 

@@ -10,6 +10,10 @@ internal static class EngineProbe
 
     public static bool IsInstalled => Binaries.Any(File.Exists);
 
+    /// <summary>Whether the socket is meant to be Podman's, or the machine has no other engine.</summary>
+    public static bool ExpectsPodman(string socket) =>
+        File.Exists("/usr/bin/podman") && (!IsInstalled || Path.GetFileName(socket) == "podman.sock");
+
     public static async Task<EngineResponse> ProbeAsync(string socket, CancellationToken ct)
     {
         try
@@ -22,9 +26,18 @@ internal static class EngineProbe
             });
             using HttpResponseMessage response = await http.GetAsync(new Uri("http://engine/_ping"), ct);
             // Every engine names its API's version there, Podman too.
-            return response.IsSuccessStatusCode && response.Headers.Contains("Api-Version")
-                ? EngineResponse.Engine
-                : EngineResponse.AnotherProgram;
+            if (!response.IsSuccessStatusCode || !response.Headers.Contains("Api-Version"))
+            {
+                return EngineResponse.AnotherProgram;
+            }
+            string? podman = response.Headers.TryGetValues("Libpod-Api-Version", out IEnumerable<string>? values) ? values.First() : null;
+            return podman switch
+            {
+                _ when RealPath.Of(socket).StartsWith("/run/user/", StringComparison.Ordinal) => EngineResponse.Rootless,
+                null => EngineResponse.Engine,
+                [<= '3', '.', ..] => EngineResponse.OldPodman,
+                _ => EngineResponse.Podman,
+            };
         }
         catch (HttpRequestException e)
         {

@@ -59,7 +59,6 @@ public sealed class EngineDifferencesTests
             t.Spec.Resources.Limits = new() { MemoryBytes = 1 << 26 }, host => (host["Memory"], host["MemorySwap"]) = (0, -1) },
         { "swap", t => (t.Spec.Resources.Limits, t.Spec.Resources.SwapBytes) = (new() { MemoryBytes = 1 << 26 }, 1 << 20), host =>
             host["MemorySwap"] = -1 },
-        { "memory swappiness", t => t.Spec.Resources.MemorySwappiness = 10, host => host["MemorySwappiness"] = null },
         { "processes", t => t.Spec.Container.PidsLimit = 9, host => host["PidsLimit"] = null },
     };
 
@@ -80,6 +79,20 @@ public sealed class EngineDifferencesTests
 
         Assert.Equal($"limit of {limit}: the engine does not support it on this machine: Your kernel has no such thing.", rejected.Message);
         Assert.Empty(engine.Containers);
+    }
+
+    [Fact]
+    public async Task Swappiness_that_the_kernel_lacks_is_a_warning()
+    {
+        await using FakeEngine engine = await FakeEngine.StartAsync();
+        engine.Warnings = ["Memory swappiness discarded."];
+        engine.Making = static container => container["HostConfig"]!["MemorySwappiness"] = null;
+        SwarmTask task = NewTask(static t => t.Spec.Resources = new() { MemorySwappiness = 10 });
+        IController controller = engine.NewLife().CreateController(task, new Given());
+
+        await controller.PrepareAsync(Within());
+
+        Assert.Equal("Memory swappiness discarded.", controller.Remarks);
     }
 
     [Fact]

@@ -103,9 +103,13 @@ internal static class Handover
     /// <summary>Whether a task's process has been started and has not ended, as far as its node has reported.</summary>
     public static bool HasStarted(PlannedTask task) => task.Observed is TaskState.Starting or TaskState.Running;
 
-    /// <summary>Whether a task has a node that is removed, down or drained.</summary>
+    /// <summary>Whether a task has a node that is removed, down or drained, or is <see cref="IsStranded"/>.</summary>
     public static bool IsOnLostNode(ServicePlan plan, PlannedTask task) =>
-        task.Task.NodeId.Length > 0 && TaskFacts.IsLost(plan.NodeOf(task));
+        task.Task.NodeId.Length > 0 && (TaskFacts.IsLost(plan.NodeOf(task)) || IsStranded(plan, task));
+
+    /// <summary>Whether a task has yet to start on a machine that is shutting down, which starts nothing before its next boot.</summary>
+    public static bool IsStranded(ServicePlan plan, PlannedTask task) =>
+        task.Observed < TaskState.Starting && NodeTraits.IsShuttingDown(plan.NodeOf(task)?.Description);
 
     // The leader of an earlier release writes no label, and has two tasks in a slot only for start-first.
     private static Succession SuccessionOf(PlannedTask next, PlannedTask old) =>

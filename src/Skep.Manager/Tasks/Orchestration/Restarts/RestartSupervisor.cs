@@ -29,7 +29,7 @@ internal static class RestartSupervisor
         bool lost = Handover.IsOnLostNode(plan, task);
         if (IsOver(plan, task))
         {
-            RestartEnded(plan, slot, task, lost);
+            RestartEnded(plan, slot, task, lostNode: lost || TaskErrors.IsMachineShutdown(task.Task.Status));
         }
         else if (lost)
         {
@@ -97,7 +97,7 @@ internal static class RestartSupervisor
     {
         bool mayRestart = plan.Memory.HistoryOf(slot).MayRestart(task.Task);
         Node? node = plan.NodeOf(task);
-        bool stopsNow = isSuccessor || Handover.MustLeave(plan, task)
+        bool stopsNow = isSuccessor || Handover.MustLeave(plan, task) || (mayRestart && Handover.IsStranded(plan, task))
             || (!mayRestart && StoredMoves.IsDrained(node) && plan.Goal != TaskState.Complete);
         if (!mayRestart && !isSuccessor)
         {

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Scheduling;
 using Skep.Specs.Labels;
 
@@ -73,5 +74,6 @@ internal sealed class NodeEligibility
 
     /// <summary>Whether the node accepts new tasks; a paused node only keeps those it has.</summary>
     public static bool TakesNew(Node node) =>
-        (node.Spec?.Availability ?? NodeSpec.Types.Availability.Active) == NodeSpec.Types.Availability.Active;
+        (node.Spec?.Availability ?? NodeSpec.Types.Availability.Active) == NodeSpec.Types.Availability.Active
+        && !NodeTraits.IsShuttingDown(node.Description);
 }

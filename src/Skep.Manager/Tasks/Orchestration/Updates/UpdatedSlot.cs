@@ -67,11 +67,11 @@ internal sealed class UpdatedSlot
         return true;
     }
 
-    // The new task may have lost its node meanwhile; then wait for its replacement.
+    // The new task may have lost its node meanwhile, or been stopped with it; then wait for its replacement.
     private PlannedTask? Follow(ServicePlan plan, Slot slot, UpdatedTasks made)
     {
         PlannedTask? task = slot.Tasks.Find(t => t.Id == _taskId);
-        if (task is not null && (task.IsWanted || task.HasEnded))
+        if (task is not null && (task.IsWanted || task.HasEnded) && !TaskErrors.IsMachineShutdown(task.Task.Status))
         {
             return task;
         }

@@ -15,6 +15,8 @@ namespace Skep.Manager.Routing.Explanations;
 /// <param name="Report">Null unless it is allowed and connected.</param>
 internal sealed record RouterFacts(Node Node, bool IsAllowed, RouterReport? Report)
 {
+    private const int MaxLabelChars = 500;
+
     public string Name => NodeNames.Of(Node);
 
     /// <summary>Whether the traffic between nodes is encrypted.</summary>
@@ -27,6 +29,10 @@ internal sealed record RouterFacts(Node Node, bool IsAllowed, RouterReport? Repo
 
     /// <summary>Whether it is connected, and has a process that serves.</summary>
     public bool IsServing => Report is { IsDown: false };
+
+    /// <summary>Which of its ports its machine's firewall closes, and the fix; empty if none.</summary>
+    public string WhyClosed =>
+        new([.. DataPathLabels.ValueOf(Node, RouterLabel.Closed).Take(MaxLabelChars).Where(static c => !char.IsControl(c))]);
 
     /// <summary>What is wrong with it, and the fix; null if nothing is.</summary>
     public string? Problem => this switch
@@ -41,6 +47,7 @@ internal sealed record RouterFacts(Node Node, bool IsAllowed, RouterReport? Repo
         { IgnoresSettings: true } =>
             "its release lacks the redirect to HTTPS, conditions in rules, sticky sessions and timeouts: run swarmctl cluster upgrade",
         { Report.Problems.Count: > 0 } => string.Join("; ", Report.Problems),
+        { WhyClosed.Length: > 0 } => WhyClosed,
         _ => null,
     };
 }
@@ -81,9 +88,13 @@ internal sealed class RouteFacts(
     {
         get
         {
-            if (WhyNoRouter is not null || Routers.Any(static router => router.IsServing))
+            if (WhyNoRouter is not null || Routers.Any(static router => router is { IsServing: true, WhyClosed: "" }))
             {
                 return null;
+            }
+            if (Routers.FirstOrDefault(static router => router.IsServing) is { } closed)
+            {
+                return $"may be unreachable: on {closed.Name}, {closed.WhyClosed}";
             }
             if (AreAllRoutersDown)
             {

@@ -1,0 +1,80 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Manager.Orchestration;
+using static Skep.Manager.Tests.Orchestration.LittleManager;
+
+namespace Skep.Manager.Tests.Orchestration;
+
+public sealed class A_node_that_shuts_down
+{
+    private readonly LittleManager _manager = new(nodes: 3) { HasScheduler = true };
+
+    [Fact]
+    public void Has_its_replicas_replaced_without_the_restart_delay_and_without_using_an_attempt()
+    {
+        _manager.Create(static s =>
+        {
+            s.Replicated = new() { Replicas = 1 };
+            s.Task.Restart = new() { Condition = RestartPolicy.Types.RestartCondition.OnFailure, MaxAttempts = 1, Delay = Seconds(3600) };
+        });
+        for (int reboots = 0; reboots < 3; reboots++)
+        {
+            _manager.RunUntilRunning(1);
+            string node = _manager.Running()[0].NodeId;
+
+            ShutDown(node);
+            _manager.Run(3);
+
+            Assert.NotEqual(node, Assert.Single(_manager.Running()).NodeId);
+            Boot(node);
+        }
+    }
+
+    [Fact]
+    public void Gets_its_task_of_a_global_service_back_after_the_boot()
+    {
+        _manager.Create(static s => s.Global = new());
+        _manager.RunUntilRunning(3);
+
+        ShutDown("n1");
+        _manager.Run(30);
+        Assert.Equal(2, _manager.Wanted().Count);
+
+        Boot("n1");
+        _manager.RunUntilRunning(3);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Neither_pauses_an_update_nor_lets_it_pass_a_task_that_never_ran(bool hasStarted)
+    {
+        _manager.Create(static s => s.Replicated = new() { Replicas = 3 });
+        _manager.RunUntilRunning(3);
+        _manager.MayEnter = static (_, state) => state != TaskState.Running;
+        _manager.Update(Image("next"));
+        SwarmTask? Next() => _manager.Wanted().Find(static t => t.Spec.Container.Image == "next");
+        _manager.RunUntil(() => Next()?.DesiredState == TaskState.Running, "the new task may start");
+        string node = Next()!.NodeId;
+
+        ShutDown(node, hasStarted ? [Next()!] : []);
+        _manager.Run(60);
+
+        Assert.NotEqual(node, Next()!.NodeId);
+        Assert.Equal((2, UpdateStatus.Types.UpdateState.Updating), (_manager.Running().Count, _manager.Service().UpdateStatus.State));
+    }
+
+    private void ShutDown(string node, IEnumerable<SwarmTask>? started = null) => _manager.Write(tx =>
+    {
+        Node announced = tx.Get<Node>(node)!.Clone();
+        announced.Description.Engine ??= new();
+        announced.Description.Engine.Labels[NodeTraits.ShutdownLabel] = "true";
+        tx.Update(announced);
+        foreach (SwarmTask task in started ?? [.. tx.TasksByNode(node).Where(static t => t.Observed() == TaskState.Running)])
+        {
+            tx.Update(new SwarmTask(task) { Status = new() { State = TaskState.Shutdown, Message = TaskErrors.MachineShutdown } });
+        }
+    });
+
+    private void Boot(string node) => _manager.Change(node, static n => n.Description.Engine.Labels.Remove(NodeTraits.ShutdownLabel));
+}

@@ -1,0 +1,34 @@
+namespace Skep.TestEngine;
+
+/// <summary>Runs Podman's API service on a <see cref="LanMachine"/>, which has no systemd and shares the real machine's files.</summary>
+internal static class PodmanSetup
+{
+    /// <summary>Writes its configuration into the directory, and returns its command line.</summary>
+    public static async Task<string[]> PrepareAsync(string program, string directory, string socket)
+    {
+        string prefix = Path.GetDirectoryName(Path.GetDirectoryName(program))!, configuration = Path.Combine(directory, "containers.conf");
+        await File.WriteAllTextAsync(configuration, $"""
+            [containers]
+            default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
+            http_proxy = false
+            log_driver = "k8s-file"
+            [network]
+            network_backend = "netavark"
+            network_config_dir = "{directory}/networks"
+            [engine]
+            cgroup_manager = "cgroupfs"
+            conmon_path = ["{prefix}/bin/conmon"]
+            events_logger = "file"
+            helper_binaries_dir = ["{prefix}/lib/podman"]
+            lock_type = "file"
+            retry = 0
+            runtime = "runc"
+            """);
+        File.Delete(socket);
+        return
+        [
+            "env", $"CONTAINERS_CONF={configuration}", program, "--root", Path.Combine(directory, "data"), "--runroot", "/run/containers",
+            "system", "service", "--time", "0", "unix://" + socket,
+        ];
+    }
+}

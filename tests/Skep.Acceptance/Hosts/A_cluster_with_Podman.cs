@@ -16,7 +16,8 @@ public sealed class A_cluster_with_Podman
             environment: {TASK: "{{.Task.ID}}"}
             networks: [front, back, private]
             ports: ["8080:80", "8080:80/udp"]
-            healthcheck: {test: ["CMD", "test", "!", "-e", "/broken"], interval: 5s, retries: 1}
+            healthcheck: {test: ["CMD", "sh", "-c", "test ! -e /broken"], interval: 5s, retries: 1}
+            volumes: ["scratch:/scratch", /anonymous, {type: tmpfs, target: /memory, tmpfs: {size: 1m}}]
             deploy: {mode: global, restart_policy: {delay: 1s}}
           db:
             image: echo:1
@@ -25,6 +26,7 @@ public sealed class A_cluster_with_Podman
             networks: [private]
             ports: ["8081:80", "8081:80/udp"]
             volumes: ["data:/data"]
+            healthcheck: {test: "test 'a  b' != 'a b' && true", interval: 1m}
             deploy: {placement: {constraints: [node.hostname==node-3]}}
         networks:
           front:
@@ -32,6 +34,8 @@ public sealed class A_cluster_with_Podman
           private: {internal: true}
         volumes:
           data:
+          scratch:
+            driver_opts: {type: tmpfs, device: tmpfs}
         """;
 
     [Fact]
@@ -52,6 +56,7 @@ public sealed class A_cluster_with_Podman
             await c.UntilAsync($"{task.Node.Name} reaches db by name", async () => (await task.CallAsync("db")).TaskId == db.Id);
             await c.Outside.Network.ReachesAsync(task.Node.Address, 8080, web.Select(static t => t.Id), seenAs: c.Outside.Address);
             await c.Outside.Network.ReachesAsync(task.Node.Address, 8081, db);
+            Assert.Equal("tmpfs\n1777\n", (await task.RunAsync("stat -f -c %T /scratch; stat -c %a /memory")).Ok);
         }
         await Task.WhenAll(db.IsClosedToAsync(c.Outside, "app_private"), web[1].IsClosedToAsync(c.Outside, "app_front"));
         Assert.All(await c.Skep.TasksAsync("app_web"), static t => Assert.Equal((TaskState.Running, ""), (t.Status.State, t.Status.Err)));
@@ -60,6 +65,18 @@ public sealed class A_cluster_with_Podman
         _ = (await web[1].RunAsync("touch /broken")).Ok;
         await c.TasksAsync("app_web", 3, task => task.Id != web[1].Id);
         Assert.Equal("unhealthy container", (await c.Skep.TasksAsync("app_web")).Single(t => t.Id == web[1].Id).Status.Err);
+
+        (string Flag, string Error)[] unsafeOnPodman =
+        [
+            ("--mount=type=bind,source=/run/missing,target=/data,readonly", "does not exist: /run/missing"),
+            ("--mount=type=tmpfs,\"target=/a,type=bind,source=/run\"", "Podman does not support commas"),
+            ("--log-opt=path=/run/written", "Podman would write to that file"),
+        ];
+        foreach ((int number, (string flag, string error)) in unsafeOnPodman.Index())
+        {
+            await c.CreateEchoAsync($"unsafe-{number}", c[3].Only, "--restart-condition=none", "--log-driver=k8s-file", flag);
+            await c.UntilPrintsAsync(error, "service", "why", $"unsafe-{number}");
+        }
 
         await c.Skep.OkAsync("stack", "rm", "app");
         foreach (LanMachine machine in c.Nodes.Select(static node => node.Machine))

@@ -61,9 +61,12 @@ internal sealed class AnonymousVolumes(ContainerInspectResponse container, Engin
     public async Task RemoveContainerAsync(bool force, IReadOnlyList<string> mounted, CancellationToken ct)
     {
         ILookup<bool, string> byKept = All.ToLookup(mount => mounted.Contains(mount.Name) || HasIdentity(mount), static m => m.Name!);
-        var parameters = new ContainerRemoveParameters { Force = force, RemoveVolumes = !byKept.Contains(true) };
+
+        // Podman would also delete a volume that an earlier container has created, and that this one mounts by its name.
+        bool deletesEach = byKept.Contains(true) || await services.Engine.IsPodmanAsync(ct);
+        var parameters = new ContainerRemoveParameters { Force = force, RemoveVolumes = !deletesEach };
         await services.Engine.CallAsync((c, token) => c.Containers.RemoveContainerAsync(container.ID, parameters, token), ct);
-        foreach (string name in byKept.Contains(true) ? byKept[false] : [])
+        foreach (string name in deletesEach ? byKept[false] : [])
         {
             try
             {

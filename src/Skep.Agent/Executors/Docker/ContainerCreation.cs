@@ -1,5 +1,6 @@
 using System.Net;
 using Docker.DotNet.Models;
+using Skep.Agent.Executors.Docker.Podman;
 using Skep.Specs;
 using Skep.Specs.Labels;
 
@@ -33,7 +34,7 @@ internal sealed class ContainerCreation(
         {
             container = await MakeAsync(request, ct);
         }
-        else if (container.State?.Status == "created" && services.LogRotation.AddIfMissing(request.HostConfig!, container.HostConfig!))
+        else if (await AmendAsync(request, container, ct))
         {
             // An earlier attempt was interrupted before it had replaced this container.
             await RemoveAsync(ct);
@@ -83,15 +84,34 @@ internal sealed class ContainerCreation(
         string image = task.Spec.Container.Image;
         bool mayPull = SkepLabels.Of(task)[SkepLabels.Pull] is null || ClusterImage.Is(image);
         string? pulled = mayPull ? await services.Images.ProvideAsync(task.ServiceId, image, auth, ct) : NotPulled;
+        if (await services.Engine.IsPodmanAsync(ct))
+        {
+            PodmanRequest.Adapt(request);
+            await PodmanMounts.PrepareAsync(request.HostConfig!.Mounts!, services, ct);
+        }
+
         services.LogRotation.AddIfKnown(request.HostConfig!);
         ContainerInspectResponse container = await CreateAsync(request, pulled, ct);
-        if (container.State?.Status == "created" && services.LogRotation.AddIfMissing(request.HostConfig!, container.HostConfig!))
+        if (await AmendAsync(request, container, ct))
         {
             await RemoveAsync(ct);
             container = await CreateAsync(request, pulled, ct);
         }
 
         return container;
+    }
+
+    // Adds to the request what a new container shows to be needed, and returns whether that must be created again.
+    private async Task<bool> AmendAsync(CreateContainerParameters request, ContainerInspectResponse container, CancellationToken ct)
+    {
+        if (container.State?.Status != "created")
+        {
+            return false;
+        }
+
+        bool lacksRotation = services.LogRotation.AddIfMissing(request.HostConfig!, container.HostConfig!);
+        bool hasSplitCheck = await services.Engine.IsPodmanAsync(ct) && PodmanRequest.EncodeHealthCheckIfSplit(request, container);
+        return lacksRotation || hasSplitCheck;
     }
 
     private async Task<ContainerInspectResponse> CreateAsync(CreateContainerParameters request, string? pulled, CancellationToken ct)

@@ -1,5 +1,6 @@
 using System.Net;
 using Docker.DotNet.Models;
+using Skep.Agent.Executors.Docker.Podman;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -35,6 +36,11 @@ internal sealed class ContainerWatch(string name, string taskId, EngineServices 
         catch (EngineException e) when (e.StatusCode == HttpStatusCode.NotFound)
         {
             // The container does not exist yet, or was removed.
+        }
+
+        if (container is not null && await services.Engine.IsPodmanAsync(ct))
+        {
+            PodmanRequest.RestoreMounts(container);
         }
 
         if (container is { State.Running: true } && _containerId is null)

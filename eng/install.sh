@@ -6,6 +6,8 @@ engine_suites=(sid trixie)
 
 rows_of() { grep -v '^#' "$root/tests/$1"; }
 
+debian_mirror() { apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p; }
+
 # packages_of PROJECT... prints PACKAGE:FILE for each row of tests/packages.txt that these tests need.
 packages_of() {
   rows_of packages.txt | awk -v projects=" $* " '
@@ -39,12 +41,11 @@ need_engine() {
 
 # Unpacks the packages without installing them. The engine uses the distribution's runc and docker-init.
 download_engine() (
-  local suite=$1 work mirror program
+  local suite=$1 work program
   mkdir -p "$cache" && work=$(mktemp -d "$cache/docker.XXXXXX") && cd "$work" || return
   trap 'rm -rf "$work"' EXIT
   mkdir -p lists/partial none docker/{daemon,client}
-  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p)
-  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg target=Packages] $mirror $suite main" >list
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg target=Packages] $(debian_mirror) $suite main" >list
   local apt=(
     apt-get -q -o "Dir::Etc::sourcelist=$work/list" -o "Dir::Etc::sourceparts=$work/none" -o "Dir::State::lists=$work/lists"
     -o Dir::State::status=/dev/null -o "Dir::Cache=$work"

@@ -38,13 +38,14 @@ phase() {
 }
 
 # start_tests RUN PROJECT FLAG...: starts a project's tests as soon as a slot is free. RUN names its files in the log directory.
-# With $unprivileged set, they run as nobody.
+# With $unprivileged set, they run as nobody; with $system, in that Debian system.
 start_tests() {
   local run=$1 project=$2
   shift 2
   while [ ${#running[@]} -ge "$at_a_time" ]; do finish_one; done
   local command=("tests/$project/bin/Release/net10.0/$project" -noColor -result-xml "$log/$run.xml" "$@") TIMEFORMAT='%0U %0S'
   [ -z "${unprivileged:-}" ] || command=(eng/unprivileged.sh "$log/$run.xml" "${command[@]}")
+  [ -z "${system:-}" ] || command=(eng/in-system.sh "$system" "${command[@]}")
   # The shell lets a background job ignore Ctrl-C, so end_tests needs the process id.
   { time sh -c 'echo $$ >"$0" && exec "$@"' "$log/$run.pid" timeout "$limit" "${command[@]}" >"$log/$run.txt" 2>&1 </dev/null; } 2>"$log/$run.cpu" &
   running[$!]=$run

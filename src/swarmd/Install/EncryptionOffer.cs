@@ -11,6 +11,7 @@ namespace Swarmd.Install;
 internal static class EncryptionOffer
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     // A script may have a terminal too, as under ssh -t, and must not wait for ever.
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMinutes(1);
@@ -39,17 +40,27 @@ internal static class EncryptionOffer
     private static async Task<string> EnableAsync(NodeOptions options, CancellationToken ct)
     {
         using GrpcChannel channel = OwnCluster.Connect(options);
-        try
+        var encryption = new TrafficEncryption.TrafficEncryptionClient(channel);
+        DateTime until = DateTime.UtcNow + Timeout;
+        while (true)
         {
-            await new TrafficEncryption.TrafficEncryptionClient(channel)
-                .UpdateAsync(new() { Enabled = true }, deadline: DateTime.UtcNow + Timeout, cancellationToken: ct);
-            return "Encryption is turned on; swarmctl cluster status shows its state.";
-        }
-        catch (RpcException e)
-        {
-            throw new NodeStartException(
-                $"swarmd is installed, but encryption was not turned on: {e.Status.Detail}. To try again: {OverlayNetworks.EncryptCommand}",
-                e);
+            try
+            {
+                await encryption.UpdateAsync(new() { Enabled = true }, deadline: DateTime.UtcNow + Timeout, cancellationToken: ct);
+                return "Encryption is turned on; swarmctl cluster status shows its state.";
+            }
+            catch (RpcException e) when (e.StatusCode is StatusCode.FailedPrecondition && DateTime.UtcNow < until)
+            {
+                // The node has just started, and has yet to report its version and its support for WireGuard.
+                await Task.Delay(RetryDelay, ct);
+            }
+            catch (RpcException e)
+            {
+                throw new NodeStartException(
+                    $"swarmd is installed, but encryption was not turned on: {e.Status.Detail}. "
+                    + $"To try again: {OverlayNetworks.EncryptCommand}",
+                    e);
+            }
         }
     }
 }

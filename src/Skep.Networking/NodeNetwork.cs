@@ -17,6 +17,7 @@ namespace Skep.Networking;
 /// </summary>
 public sealed partial class NodeNetwork : IAsyncDisposable
 {
+    private const string PodmanBridge = "podman0";
     private const string TableFileName = "endpoints";
 
     private static readonly TimeSpan AttachTimeout = TimeSpan.FromSeconds(10);
@@ -190,6 +191,14 @@ public sealed partial class NodeNetwork : IAsyncDisposable
     public Task ServeAsync(SwarmTask task, IPAddress? address, CancellationToken ct)
     {
         Put(task);
+        bool needsGuard = address is not null && !IPAddress.IsLoopback(address) && Host.HasLink(PodmanBridge);
+        lock (_gate)
+        {
+            if (needsGuard && _plainTasks.Remove(task.Id, out LocalTask? plain))
+            {
+                _ = Change(() => SetTask(task.Id, plain with { NeedsGuard = true }));
+            }
+        }
         return ChangeTaskAsync(task.Id, local => local with { Address = address }, ct);
     }
 

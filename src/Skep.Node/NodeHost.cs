@@ -220,7 +220,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
     public static void Check(NodeOptions options)
     {
         _ = ListenAddress.Parse(options.RemoteApi, "--listen-remote-api");
-        OperatorSocket.Check(options, NodeExecutors.EngineSocket(options.EngineAddress));
+        OperatorSocket.Check(options, options.EngineSocket());
         _ = options.ControlGroup is { } group ? SystemGroup.Find(group) : 0;
         _ = GenericResourceFlag.Parse(options.GenericResources);
         _ = HostAccessFlag.Parse(options.AllowHostAccess);

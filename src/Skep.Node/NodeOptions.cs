@@ -111,4 +111,11 @@ public sealed record NodeOptions
 
     /// <summary>Returns whether the daemon is being stopped because its machine shuts down. The tasks then stop, too.</summary>
     public Func<bool> IsMachineStopping { get; init; } = static () => false;
+
+    /// <summary>The path in <see cref="EngineAddress"/>.</summary>
+    /// <exception cref="NodeStartException">The address is not a Unix socket.</exception>
+    internal string EngineSocket() => EngineAddress.Split("://", 2) is ["unix", { Length: > 0 } path]
+        ? path
+        : throw new NodeStartException(
+            $"--engine-addr {EngineAddress}: expected the engine's unix socket, for example unix:///var/run/docker.sock");
 }

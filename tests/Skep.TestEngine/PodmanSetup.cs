@@ -1,7 +1,7 @@
 namespace Skep.TestEngine;
 
 /// <summary>Runs Podman's API service on a <see cref="LanMachine"/>, which has no systemd and shares the real machine's files.</summary>
-internal static class PodmanSetup
+public static class PodmanSetup
 {
     /// <summary>Writes its configuration into the directory, and returns its command line.</summary>
     public static async Task<string[]> PrepareAsync(string program, string directory, string socket)
@@ -25,10 +25,10 @@ internal static class PodmanSetup
             runtime = "runc"
             """);
         File.Delete(socket);
-        return
-        [
-            "env", $"CONTAINERS_CONF={configuration}", program, "--root", Path.Combine(directory, "data"), "--runroot", "/run/containers",
-            "system", "service", "--time", "0", "unix://" + socket,
-        ];
+        return [.. Command(program, directory), "system", "service", "--time", "0", "unix://" + socket];
     }
+
+    /// <summary>The <c>podman</c> command for the service in that directory.</summary>
+    public static string[] Command(string program, string directory) =>
+        ["env", $"CONTAINERS_CONF={directory}/containers.conf", program, "--root", $"{directory}/data", "--runroot", "/run/containers"];
 }

@@ -54,7 +54,7 @@ public sealed class KeptLog(LogLevel minimum = LogLevel.Trace) : ILogger, ILogge
 
     public ILogger CreateLogger(string categoryName) => this;
 
-    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+    public void AddProvider(ILoggerProvider provider) => provider.Dispose();
 
     // It holds no resource, and a test may read it after its writer has disposed of it.
     public void Dispose()

@@ -18,6 +18,11 @@ public static class Bridges
             Links.AddAddress(bridge, subnet.Gateway, subnet.Range.PrefixLength);
         }
         Host.LoosenSourceCheck(network.Bridge);
+        if (!network.IsInternal)
+        {
+            // Podman forwards the ports on 127.0.0.1 by address translation, and sets this only on the bridges that it creates.
+            Host.RouteLoopbackAddresses(network.Bridge);
+        }
     }
 
     /// <summary>Deletes a bridge, if it exists.</summary>

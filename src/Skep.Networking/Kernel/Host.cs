@@ -43,6 +43,10 @@ internal static class Host
     public static void LoosenSourceCheck(string link) =>
         Write($"{Four}/conf/{link}/rp_filter", Read($"{Four}/conf/all/rp_filter") == "0" ? "0" : "2");
 
+    public static void RouteLoopbackAddresses(string link) => Write($"{Four}/conf/{link}/route_localnet", "1");
+
+    public static bool HasLink(string link) => Directory.Exists($"{Four}/conf/{link}");
+
     public static void EnableForwarding(string link) => Write($"{Four}/conf/{link}/forwarding", "1");
 
     public static void Set(TransitSetting setting, bool isOn) =>

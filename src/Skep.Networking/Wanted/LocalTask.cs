@@ -38,6 +38,9 @@ internal sealed record LocalTask(
     /// <summary>Whether it needs nothing of the node's networking, unless it is the target of a route.</summary>
     public bool IsPlain => this is { Attachments.Count: 0, Ingress.Count: 0, Bound.Count: 0, UsesBuiltIns: false, Error: null };
 
+    /// <summary>Whether its engine forwards any packet to it, so that only Skep's rules keep its ports closed.</summary>
+    public bool NeedsGuard { get; init; }
+
     public bool IsWithdrawn { get; init; }
 
     public bool IsServing => Address is not null && !IsWithdrawn;

@@ -16,7 +16,7 @@ internal static class OverlayPlan
         {
             yield break;
         }
-        if (task.UsesBuiltIns || task.Attachments.Count > 0 || task.Bound.Count > 0)
+        if (task.UsesBuiltIns || task.NeedsGuard || task.Attachments.Count > 0 || task.Bound.Count > 0)
         {
             yield return new Demand(IPv6: false);
         }

@@ -174,6 +174,7 @@ internal static class Ruleset
             $"oifname {Transit} goto to_peer",
             $"{IsViaPeer} ct original {ToRouted} masquerade", // A container sees its gateway, as for a router on its own node.
             $"ct mark {Marks.Egress} masquerade",
+            $"oifname {Bridges} ip saddr 127.0.0.0/8 masquerade", // Podman's own rule needs a mark, which Skep's has replaced.
             $"ct mark {Marks.PublishedInside} masquerade",
             $"oifname @internal {IsOurs} ct mark & {Marks.Published} == {Marks.Published} masquerade", // It has no default route.
             .. IPFamily.Both.Select(static f => $"ct status dnat {f.Ip} saddr . {f.Ip} daddr @hairpin{f} masquerade"),
@@ -201,6 +202,9 @@ internal static class Ruleset
         [
             // The engine translates a port on the loopback before the kernel would drop a neighbor's packet to that address.
             "iifname != \"lo\" ip daddr @bound_loopback drop",
+
+            // Podman's bridges have route_localnet, with which a container could reach what listens on the host's loopback.
+            $"iifname {Bridges} ip daddr 127.0.0.0/8 drop",
             $"iifname {Bridges} ether daddr {Addresses.GatewayMac.Text()} fib saddr . iif oif missing jump foreign_source",
             .. IPFamily.Both.Select(
                 static f => $"udp dport @tunnel_ports iifname != @uplink {f.Ip} saddr @peers{f} fib saddr . iif oif missing drop"),

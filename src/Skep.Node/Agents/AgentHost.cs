@@ -95,7 +95,7 @@ internal sealed partial class AgentHost : IAsyncDisposable
             time,
             logs.CreateLogger<NodeUpgrade>());
         _options = options;
-        _claim = new DataPathClaim(options, NodeExecutors.EngineSocket(options.EngineAddress));
+        _claim = new DataPathClaim(options, options.EngineSocket());
         _dataPath = new DataPathWatch(ReadDataPathAsync, _claim.AcquireAsync, OnDataPathChanged, logs.CreateLogger<DataPathWatch>());
         var edge = EdgeSettings.Of(options);
         _feed = edge is null || options.DataPlaneSocket is not { } socket ? null : new DataPlaneFeed(

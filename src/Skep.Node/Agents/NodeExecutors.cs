@@ -9,8 +9,6 @@ namespace Skep.Node.Agents;
 /// <summary>This node's executors: containers if an engine responds, and always processes.</summary>
 internal static class NodeExecutors
 {
-    private const string UnixScheme = "unix://";
-
     /// <exception cref="NodeStartException">The engine address is invalid.</exception>
     public static DockerExecutor Containers(
         NodeOptions options,
@@ -20,7 +18,7 @@ internal static class NodeExecutors
         Func<IEnumerable<ImageSource>>? imageSources = null) => new(
         new DockerExecutorOptions
         {
-            Socket = EngineSocket(options.EngineAddress),
+            Socket = options.EngineSocket(),
             StateDirectory = options.StateDirectory,
             EngineApi = api,
             ImageSources = imageSources ?? (static () => []),
@@ -43,12 +41,4 @@ internal static class NodeExecutors
             },
             logs),
     ]);
-
-    /// <summary>The path of the socket in <c>unix://path</c>.</summary>
-    /// <exception cref="NodeStartException">The address is not a Unix socket.</exception>
-    public static string EngineSocket(string address) =>
-        address.StartsWith(UnixScheme, StringComparison.Ordinal) && address.Length > UnixScheme.Length
-            ? address[UnixScheme.Length..]
-            : throw new NodeStartException(
-                $"--engine-addr {address}: expected the engine's unix socket, for example unix:///var/run/docker.sock");
 }

@@ -4,7 +4,6 @@ using Skep.Identity.Files;
 using Skep.Linux;
 using Skep.Networking.Model;
 using Skep.Node.Addresses;
-using Skep.Node.Agents;
 using Skep.Node.DataPaths;
 using Skep.Node.Preflight.Facts;
 using Skep.Node.Services;
@@ -26,7 +25,7 @@ internal sealed class PreflightFacts
         Options = options;
         _state = new(() => StateProbe.Read(options.StateDirectory));
         _manager = new(() => ProbeManagerAsync(ct));
-        _engine = new(() => EngineProbe.ProbeAsync(NodeExecutors.EngineSocket(options.EngineAddress), ct));
+        _engine = new(() => EngineProbe.ProbeAsync(options.EngineSocket(), ct));
         _dataPath = new(
             async () => DataPathChoice.Choose(await DataPathProbe.ReadAsync(options, Part == NodePart.Manager, OtherManagers(), null, ct)));
     }

@@ -5,7 +5,6 @@ using Skep.Identity.Files;
 using Skep.Identity.Tokens;
 using Skep.Networking.Firewalls;
 using Skep.Node.Addresses;
-using Skep.Node.Agents;
 using Skep.Node.DataPaths;
 using Skep.Node.Preflight.Facts;
 
@@ -153,7 +152,7 @@ public static class PreflightRun
 
     private static async Task<CheckResult> EngineAsync(PreflightFacts run, CancellationToken ct)
     {
-        string socket = NodeExecutors.EngineSocket(run.Options.EngineAddress);
+        string socket = run.Options.EngineSocket();
         EngineResponse response = await run.Engine;
         return response == EngineResponse.Nothing && EngineProbe.ExpectsPodman(socket)
             ? EngineCheck.AdvisePodman(socket)
@@ -188,7 +187,7 @@ public static class PreflightRun
         {
             DataPathHolder.ThisNode => null,
             DataPathHolder.AnotherNode => DataPathLock.WhyTaken,
-            _ => (await DataPathNeedsProbe.ReadAsync(options.DataPathPort, NodeExecutors.EngineSocket(options.EngineAddress), ct))
+            _ => (await DataPathNeedsProbe.ReadAsync(options.DataPathPort, options.EngineSocket(), ct))
                 .WhyUnmet(options.DataPathPort),
         };
         CheckResult result = NetworkCheck.Decide(why is null ? state : DataPathState.Unavailable(why));

@@ -60,7 +60,7 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
         if (!Feasibility.IsReady(node.Node))
         {
             string state = StateOf(node.Node);
-            if (state is "shutting down" or "down" && NodeTraits.IsShuttingDown(node.Node.Description))
+            if (state is "shutting down" or "down" or "unknown" && NodeTraits.IsShuttingDown(node.Node.Description))
             {
                 string boot = $"The task continues with its data when {name} has booted. {rejoined}{restore}";
                 return new($"{where}, which was shut down", boot + release);

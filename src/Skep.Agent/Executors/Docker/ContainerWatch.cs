@@ -93,8 +93,9 @@ internal sealed record Inspection(ContainerInspectResponse? Container, int Event
     public bool HasEnded => WasInterrupted || Container?.State is { Running: false, Status: "exited" or "stopped" or "removing" or "dead" };
 
     /// <summary>
-    /// Whether the machine was restarted while the container was running. Older versions of Podman then report it as created, and only the
-    /// time of its start remains.
+    /// Whether the machine was restarted while the container was running. Older versions of Podman then report it as created, and newer
+    /// ones as exited with 0. Both keep the time of its start, and have none for its end.
     /// </summary>
-    public bool WasInterrupted => WasStarted && Container?.State is { Running: false, Status: "created" };
+    public bool WasInterrupted => WasStarted
+        && Container?.State is { Running: false, Status: "created" } or { Status: "exited", FinishedAt: "0001-01-01T00:00:00Z" };
 }

@@ -227,7 +227,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             if (inspection.HasEnded)
             {
                 int code = (int)container.State!.ExitCode;
-                if (code == 0 && _task.JobIteration is null && MayHaveStoppedWithEngine(container))
+                if (code == 0 && _task.JobIteration is null && await MayHaveStoppedWithEngineAsync(container, ct))
                 {
                     throw new TaskRejectedException("the container was stopped by a shutdown of its engine or its machine");
                 }
@@ -254,9 +254,17 @@ internal sealed class DockerController : IController, IReachableController, IExe
                 throw new TaskRejectedException(_health.DescribeUnhealthy(container));
             }
 
-            await _dependencies.ReportProblemAsync(FindProblem(inspection));
-            TimeSpan? poll = _sharedNetwork is null ? _health.PollInterval : SharedNetwork.CheckInterval;
-            await _watch.NextAsync(inspection, ct, new[] { poll, await _healthTimer.RunIfDueAsync(container, ct) }.Min());
+            bool needsPortRules = await _services.PodmanPorts.NeedsRulesAsync(container, ct)
+                && TaskNetwork.Overlays(_task) is not [{ Network.IsInternal: true }, ..];
+            bool lacksPortRules = needsPortRules && await _services.PodmanPorts.LacksRulesAsync(container);
+            await _dependencies.ReportProblemAsync(FindProblem(inspection, lacksPortRules));
+            TimeSpan?[] nextChecks =
+            [
+                _sharedNetwork is null ? _health.PollInterval : SharedNetwork.CheckInterval,
+                needsPortRules ? PodmanPorts.CheckInterval : null,
+                await _healthTimer.RunIfDueAsync(container, ct),
+            ];
+            await _watch.NextAsync(inspection, ct, nextChecks.Min());
         }
     }
 
@@ -367,7 +375,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         ExitCode = (int)container.State!.ExitCode,
     };
 
-    private string FindProblem(Inspection inspection)
+    private string FindProblem(Inspection inspection, bool lacksPortRules)
     {
         if (_health.IsFailingMember(inspection.Container))
         {
@@ -375,7 +383,8 @@ internal sealed class DockerController : IController, IReachableController, IExe
         }
 
         // A running task may still be of use, and an upgrade alone restarts nothing. So the user decides when it is replaced.
-        return FindMismatch(inspection) is { } mismatch ? $"{mismatch}. {TaskReplacement.Advise(_task)}" : "";
+        string? fault = lacksPortRules ? PodmanPorts.Closed : FindMismatch(inspection);
+        return fault is null ? "" : $"{fault}. {TaskReplacement.Advise(_task)}";
     }
 
     private string? FindMismatch(Inspection inspection) =>
@@ -383,7 +392,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
 
     private async Task<bool> WasStoppedByRequestAsync(ContainerInspectResponse container, CancellationToken ct)
     {
-        if (_task.ServiceId.Length > 0 && _run is null && _watch.MayHaveMissedRestart)
+        if (_task.ServiceId.Length > 0 && _run is null && _watch.MayHaveMissedRestart && await DependsOnEngineAsync(ct))
         {
             // An engine can restart so quickly that no request to it fails.
             return await ContainerExit.WasStoppedAsync(container, GraceOf(_task), wasWatched: false, _services, ct);
@@ -391,7 +400,8 @@ internal sealed class DockerController : IController, IReachableController, IExe
         if (_task.JobIteration is not null && _run is null)
         {
             // A job must not run twice merely because the engine has forgotten its exit.
-            return await ContainerExit.WasStoppedAsync(container, GraceOf(_task), !MayHaveStoppedWithEngine(container), _services, ct);
+            bool wasWatched = !await MayHaveStoppedWithEngineAsync(container, ct);
+            return await ContainerExit.WasStoppedAsync(container, GraceOf(_task), wasWatched, _services, ct);
         }
         return ComposeDefaults.RestartsIfStopped(_task)
             && await ContainerExit.WasStoppedAsync(container, GraceOf(_task), _hasRequestedStart || _watch.HasSeenRunning, _services, ct);
@@ -445,11 +455,14 @@ internal sealed class DockerController : IController, IReachableController, IExe
     }
 
     // A server exits with 0 on the engine's stop signal, and would pass for one that has finished.
-    private bool MayHaveStoppedWithEngine(ContainerInspectResponse container)
+    private async Task<bool> MayHaveStoppedWithEngineAsync(ContainerInspectResponse container, CancellationToken ct)
     {
         DateTimeOffset boot = _services.Options.Time.GetUtcNow() - TimeSpan.FromMilliseconds(Environment.TickCount64);
         bool hasEndedBeforeBoot =
             DateTimeOffset.TryParse(container.State!.FinishedAt, CultureInfo.InvariantCulture, out DateTimeOffset end) && end < boot;
-        return _task.ServiceId.Length > 0 && (_process.HasLostEngine || hasEndedBeforeBoot);
+        return _task.ServiceId.Length > 0 && (hasEndedBeforeBoot || (_process.HasLostEngine && await DependsOnEngineAsync(ct)));
     }
+
+    // Podman's service is only its API: containers keep running without it.
+    private async Task<bool> DependsOnEngineAsync(CancellationToken ct) => !await _services.Engine.IsPodmanAsync(ct);
 }

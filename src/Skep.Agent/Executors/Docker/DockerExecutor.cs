@@ -4,6 +4,7 @@ using Docker.DotNet.Models;
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Executors.Docker.Images;
+using Skep.Agent.Executors.Docker.Podman;
 using Skep.Specs.Labels;
 using EngineDescription = Docker.Swarmkit.V1.EngineDescription;
 using NodeDescription = Docker.Swarmkit.V1.NodeDescription;
@@ -247,6 +248,10 @@ public sealed class DockerExecutor : IExecutor
         plugins.UnionWith((info.Plugins?.Network ?? []).Select(n => ("Network", n)));
         plugins.UnionWith((info.Plugins?.Authorization ?? []).Select(n => ("Authorization", n)));
         plugins.UnionWith((info.Plugins?.Log ?? []).Select(n => ("Log", n)));
+        if (plugins.Contains(("Log", PodmanRequest.FileLogDriver)))
+        {
+            plugins.UnionWith([("Log", "json-file"), ("Log", "local")]);
+        }
         try
         {
             IList<Plugin> managed = await _services.Engine.CallAsync(

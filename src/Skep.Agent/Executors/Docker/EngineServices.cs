@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Executors.Docker.Images;
+using Skep.Agent.Executors.Docker.Podman;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -23,4 +24,6 @@ internal sealed record EngineServices(
     public DiskInspections Disks { get; } = new(Options.Time);
 
     public AttachmentRequests Attachments { get; } = new();
+
+    public PodmanPorts PodmanPorts { get; } = new(Engine, Options.Time);
 }

@@ -32,13 +32,13 @@ internal sealed partial class Redactor
     {
         _taskIds = [.. taskIds];
         _values.UnionWith(values.Distinct()
-            .SelectMany(static value => value.Split(Separators, StringSplitOptions.TrimEntries).Append(value.Trim()))
+            .SelectMany(static value => value.Split(Separators, StringSplitOptions.TrimEntries).Concat(Spellings(value.Trim())))
             .Where(static value => value.Length >= MinChars));
         _lengths = _values.GroupBy(static value => value[..MinChars], static value => value.Length).ToDictionary(
             static lengths => lengths.Key, static lengths => lengths.Distinct().OrderDescending().ToArray(), StringComparer.Ordinal);
     }
 
-    /// <summary>For the secrets, and the environment values, arguments and registry logins of all services and tasks.</summary>
+    /// <summary>For the secrets, and the environment values, arguments, log options and registry logins of all tasks.</summary>
     public static Redactor Of(IStoreLists store)
     {
         IEnumerable<TaskSpec?> specs = store.List<Service>().SelectMany(static s => (TaskSpec?[])[s.Spec?.Task, s.PreviousSpec?.Task])
@@ -77,9 +77,20 @@ internal sealed partial class Redactor
         return result.ToString();
     }
 
+    // A runtime quotes the value in its error, and the engine may quote that error.
+    private static string[] Spellings(string value) => [value, Escape(value), Escape(Escape(value))];
+
+    private static string Escape(string value) => value.Replace(@"\", @"\\", StringComparison.Ordinal)
+        .Replace("\"", "\\\"", StringComparison.Ordinal).Replace("\n", @"\n", StringComparison.Ordinal)
+        .Replace("\t", @"\t", StringComparison.Ordinal);
+
     private static IEnumerable<string> ValuesOf(TaskSpec? spec) => (spec?.Container, ProcessRuntime.Of(spec)) switch
     {
-        ({ } c, _) => [.. c.Env.Select(ValueOfVariable), .. c.Command, .. c.Args, c.PullOptions?.RegistryAuth ?? ""],
+        ({ } c, _) =>
+        [
+            .. c.Env.Select(ValueOfVariable), .. c.Command, .. c.Args, .. spec!.LogDriver?.Options.Values ?? [],
+            c.PullOptions?.RegistryAuth ?? "",
+        ],
         (_, { } p) => [.. p.Env.Select(ValueOfVariable), .. p.Command, .. p.Args],
         _ => [],
     };

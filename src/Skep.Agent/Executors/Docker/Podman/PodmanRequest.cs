@@ -9,6 +9,9 @@ namespace Skep.Agent.Executors.Docker.Podman;
 /// </summary>
 internal static class PodmanRequest
 {
+    /// <summary>Podman also accepts the name <c>json-file</c> for it, which it does not list.</summary>
+    public const string FileLogDriver = "k8s-file";
+
     private const string MountsLabel = "io.skep.mounts";
     private const uint StickyAndWritable = 0x3ff; // 1777
 
@@ -19,6 +22,13 @@ internal static class PodmanRequest
         if (WhyUnsupported(host) is { } why)
         {
             throw new TaskRejectedException($"{why}; remove that, or constrain the service to nodes with Docker");
+        }
+
+        if (host.LogConfig is { Type: "local" } log)
+        {
+            log.Type = FileLogDriver;
+            log.Config ??= new Dictionary<string, string>();
+            log.Config.TryAdd("max-size", "100m"); // what Docker's driver keeps by default
         }
 
         // A name without a value, or a pattern, would copy variables from Podman's own environment.

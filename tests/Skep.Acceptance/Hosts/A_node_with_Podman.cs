@@ -1,0 +1,80 @@
+using System.Net;
+using Docker.Swarmkit.V1;
+using Skep.Acceptance.Networks;
+using Skep.TestEngine;
+
+namespace Skep.Acceptance.Hosts;
+
+/// <summary>Podman 5 on node-2.</summary>
+[Needs("podman", "netavark")]
+public sealed class A_node_with_Podman
+{
+    private const string Stack = """
+        services:
+          web:
+            image: echo:1
+            pull_policy: never
+            environment: {TASK: "{{.Task.ID}}"}
+            ports: ["127.0.0.1:9090:80", {target: 80, published: 8080, mode: host}]
+            logging: {driver: json-file, options: {max-size: 1m, max-file: "2"}}
+            deploy: {placement: {constraints: [node.hostname==node-2]}}
+        """;
+
+    [Fact]
+    public async Task Opens_only_published_ports_and_reports_those_that_a_flush_has_closed()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        LanNode node = await c.JoinAsync(await c.AddMachineAsync("node-2", EngineBuild.Of(CondaPrograms.Podman)));
+        LanTask plain = (await c.StartEchoAsync("plain", 1, node.Only, "--log-driver=local"))[0];
+        await plain.IsClosedToAsync(c.Outside, network: null);
+        _ = (await c.Skep.CtlWithInputAsync(Stack, "stack", "deploy", "--detach", "-c", "-", "app")).Ok;
+        LanTask web = (await c.TasksAsync("app_web", 1))[0];
+        await ServesAsync();
+
+        await node.Machine.RunAsync("nft flush ruleset");
+
+        await c.UntilPrintsAsync("sudo podman network reload --all", "service", "why", "app_web");
+        await c.UntilPrintsAsync("app_web", "cluster", "status");
+        string podman = string.Join(' ', PodmanSetup.Command(CondaPrograms.Podman, node.Machine.Engine.Directory));
+        await node.Machine.RunAsync($"{podman} network reload --all");
+        await ServesAsync();
+
+        async Task ServesAsync()
+        {
+            await c.TasksAsync("app_web", 1, static task => task.Status.Err.Length == 0);
+            Assert.Equal(web.Id, (await node.Machine.Network.EchoAsync(IPAddress.Loopback, 9090)).TaskId);
+            Assert.Equal(web.Id, (await c.Outside.Network.EchoAsync(node.Address, 8080)).TaskId);
+        }
+    }
+
+    [Fact]
+    public async Task Tells_a_job_that_ended_without_Podmans_service_from_one_that_a_power_cut_interrupted()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        LanNode node = await c.JoinAsync(await c.AddMachineAsync("node-2", EngineBuild.Of(CondaPrograms.Podman)));
+        foreach (string job in (string[])["finished", "interrupted"])
+        {
+            await c.Skep.OkAsync(
+                "service", "create", "--detach", "--name", job, "--mode=replicated-job", node.Only,
+                EchoServer.Image, "sh", "-c", "trap 'exit 0' USR1; touch /ready; sleep 100000 & wait");
+        }
+        int pid = (await c.TasksAsync("finished", 1))[0].ProcessId;
+        await c.TasksAsync("interrupted", 1);
+        await c.UntilAsync("the job waits", () => Task.FromResult(File.Exists($"/proc/{pid}/root/ready")));
+
+        await node.Machine.Engine.StopAsync();
+        await node.Machine.RunAsync($"kill -USR1 {pid}");
+        await c.UntilAsync("the job has ended", () => Task.FromResult(!Directory.Exists($"/proc/{pid}")));
+        await node.Machine.Engine.StartAgainAsync();
+
+        await c.UntilPrintsAsync("COMPLETE +COMPLETE", "service", "ps", "finished");
+        Assert.Equal(TaskState.Complete, Assert.Single(await c.Skep.TasksAsync("finished")).Status.State);
+
+        await node.Machine.PowerOffAsync();
+        await node.Machine.PowerOnAsync();
+        node.Daemon.Start();
+
+        await c.UntilAsync("the interrupted job has failed", async () => (await c.Skep.TasksAsync("interrupted"))
+            .Any(static task => task.Status.Err.Contains("the machine was restarted", StringComparison.Ordinal)));
+    }
+}

@@ -34,6 +34,7 @@ areas_of() {
     [[ $path != "$prefix"* ]] || { echo "$areas"; return; }
   done < <(grep -v '^#' tests/acceptance-areas.txt)
   case $path in
+    tests/Skep.Acceptance/Vm/*) ;; # only --vm runs them
     tests/Skep.Acceptance/*/*)
       # Its own directory, and those that use its classes.
       areas=$(cut -d / -f 3 <<<"$path")

@@ -152,6 +152,10 @@ public sealed partial class DockerEngine : IAsyncDisposable
     public async Task KillAsync()
     {
         await EndAsync(9);
+        if (_build.IsPodman)
+        {
+            return;
+        }
 
         // Its containerd dies with it, and may stay as a zombie that the next daemon would wait for.
         KillNoted(ContainerdPid);

@@ -57,9 +57,9 @@ public sealed class A_node_with_Podman
             await c.Skep.OkAsync(
                 "service", "create", "--detach", "--name", job, "--mode=replicated-job", node.Only,
                 EchoServer.Image, "sh", "-c", "trap 'exit 0' USR1; touch /ready; sleep 100000 & wait");
+            await c.UntilPrintsAsync("RUNNING", "service", "ps", job);
         }
-        int pid = (await c.TasksAsync("finished", 1))[0].ProcessId;
-        await c.TasksAsync("interrupted", 1);
+        int pid = Assert.Single(await c.Skep.TasksAsync("finished")).Status.Container.Pid;
         await c.UntilAsync("the job waits", () => Task.FromResult(File.Exists($"/proc/{pid}/root/ready")));
 
         await node.Machine.Engine.StopAsync();

@@ -67,7 +67,9 @@ public sealed class Every_key_of_a_compose_file
             scale: 2
             links: ["db:sql"]
             depends_on: {db: {condition: service_healthy, required: false, restart: true}}
-            networks: {back: {aliases: [www2]}, edge: }
+            networks:
+              back: {aliases: [www2], driver_opts: {com.docker.network.endpoint.sysctls: net.ipv4.conf.IFNAME.log_martians=1}}
+              edge:
             ports:
             - {name: dns, target: 53, published: 53, protocol: udp, mode: host}
             secrets: [{source: key, target: k, uid: "1", gid: "2", mode: 0400}, token, shared]

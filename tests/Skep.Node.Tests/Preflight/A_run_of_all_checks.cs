@@ -40,8 +40,8 @@ public sealed class A_run_of_all_checks : IDisposable
 
     [Fact]
     public async Task Refuses_to_ignore_what_there_is_not() => Assert.Equal(
-        "--ignore-check prot: no such check; expected one of cluster, address, port, join, clock, rights, engine, network, firewall, resources, "
-        + "space, disk, cgroup, dns",
+        "--ignore-check prot: no such check; expected one of cluster, address, port, join, clock, rights, engine, network, firewall, "
+        + "resources, space, disk, cgroup, dns",
         (await Assert.ThrowsAsync<NodeStartException>(
             () => PreflightRun.RunAsync(Options, ["port", "prot"], TestContext.Current.CancellationToken))).Message);
 

@@ -42,7 +42,10 @@ public sealed class A_machine_that_shuts_down
         Assert.Contains("Transferring leadership", node.Daemon.Log, StringComparison.Ordinal);
         await c.UntilPrintsAsync($"{node.Name}, which was shut down", "service", "why", "db");
         Assert.Equal(TaskErrors.MachineShutdown, (await c.Skep.TasksAsync("db")).Single(t => t.Id == db.Id).Status.Message);
+        await c.UntilPrintsAsync("service db:", "cluster", "status");
         await BootAsync(node);
+        await c.UntilPrintsAsync("(?s)^(?!.*service db:).*VOTER", "cluster", "status");
+        Assert.Contains(await c.Skep.TasksAsync("db"), static task => task.Status.State == TaskState.Running);
         await UntilLogIsAsync(c, "started stopped started");
 
         await Task.WhenAll(others.Select(static other => other.Daemon.KillAsync()));

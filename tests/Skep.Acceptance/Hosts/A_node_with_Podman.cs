@@ -48,33 +48,39 @@ public sealed class A_node_with_Podman
     }
 
     [Fact]
-    public async Task Tells_a_job_that_ended_without_Podmans_service_from_one_that_a_power_cut_interrupted()
+    public async Task Tells_a_job_that_ended_without_Podmans_service_from_those_that_a_stop_or_a_power_cut_interrupted()
     {
         await using LanCluster c = await LanCluster.StartAsync(1);
         LanNode node = await c.JoinAsync(await c.AddMachineAsync("node-2", EngineBuild.Of(CondaPrograms.Podman)));
-        foreach (string job in (string[])["finished", "interrupted"])
+        foreach (string job in (string[])["finished", "stopped", "interrupted"])
         {
             await c.Skep.OkAsync(
                 "service", "create", "--detach", "--name", job, "--mode=replicated-job", node.Only,
-                EchoServer.Image, "sh", "-c", "trap 'exit 0' USR1; touch /ready; sleep 100000 & wait");
+                EchoServer.Image, "sh", "-c", "trap 'exit 0' TERM; touch /ready; sleep 100000 & wait");
             await c.UntilPrintsAsync("RUNNING", "service", "ps", job);
         }
         int pid = Assert.Single(await c.Skep.TasksAsync("finished")).Status.Container.Pid;
         await c.UntilAsync("the job waits", () => Task.FromResult(File.Exists($"/proc/{pid}/root/ready")));
 
         await node.Machine.Engine.StopAsync();
-        await node.Machine.RunAsync($"kill -USR1 {pid}");
+        await node.Machine.RunAsync($"kill {pid}");
         await c.UntilAsync("the job has ended", () => Task.FromResult(!Directory.Exists($"/proc/{pid}")));
         await node.Machine.Engine.StartAgainAsync();
 
         await c.UntilPrintsAsync("COMPLETE +COMPLETE", "service", "ps", "finished");
         Assert.Equal(TaskState.Complete, Assert.Single(await c.Skep.TasksAsync("finished")).Status.State);
 
+        string container = Assert.Single(await c.Skep.TasksAsync("stopped")).Status.Container.ContainerId;
+        await node.Machine.Engine.SendAsync(HttpMethod.Post, $"/containers/{container}/stop?t=30");
+        await UntilFailedAsync("stopped", "stopped through its engine");
+
         await node.Machine.PowerOffAsync();
         await node.Machine.PowerOnAsync();
         node.Daemon.Start();
 
-        await c.UntilAsync("the interrupted job has failed", async () => (await c.Skep.TasksAsync("interrupted"))
-            .Any(static task => task.Status.Err.Contains("the machine was restarted", StringComparison.Ordinal)));
+        await UntilFailedAsync("interrupted", "the machine was restarted");
+
+        Task UntilFailedAsync(string job, string error) => c.UntilAsync($"the {job} job has failed", async () =>
+            (await c.Skep.TasksAsync(job)).Any(task => task.Status.Err.Contains(error, StringComparison.Ordinal)));
     }
 }

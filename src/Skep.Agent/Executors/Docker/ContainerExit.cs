@@ -16,6 +16,11 @@ internal static class ContainerExit
     public static async Task<bool> WasStoppedAsync(
         ContainerInspectResponse container, TimeSpan grace, bool wasWatched, EngineServices services, CancellationToken ct)
     {
+        if (await services.Engine.IsPodmanAsync(ct) && await WasStoppedByUserAsync(container.ID, services.Engine, ct))
+        {
+            return true;
+        }
+
         var startedAt = DateTimeOffset.Parse(container.State!.StartedAt, CultureInfo.InvariantCulture);
         var finishedAt = DateTimeOffset.Parse(container.State.FinishedAt, CultureInfo.InvariantCulture);
         List<Event> events = await ListAsync(container.ID, startedAt, services, ct);
@@ -27,6 +32,20 @@ internal static class ContainerExit
 
         // An engine keeps its events in memory. Without the exit among them, the engine has restarted while nothing was watching.
         return !wasWatched && !events.Exists(static e => e.Kind is "die" or "died");
+    }
+
+    // Podman writes the event of a stop only after the exit. Version 4.3 may write none, and lacks this field.
+    private static async Task<bool> WasStoppedByUserAsync(string id, EngineClient engine, CancellationToken ct)
+    {
+        try
+        {
+            JsonObject container = await engine.SendAsync(HttpMethod.Get, $"{EngineClient.Libpod}/containers/{id}/json", null, ct);
+            return (bool?)container["State"]?["StoppedByUser"] == true;
+        }
+        catch (EngineException e)
+        {
+            throw new TaskTemporaryException($"inspecting the container failed: {e.Message}", e);
+        }
     }
 
     private static async Task<List<Event>> ListAsync(string id, DateTimeOffset since, EngineServices services, CancellationToken ct)

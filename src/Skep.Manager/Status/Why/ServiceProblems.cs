@@ -64,9 +64,17 @@ internal static class ServiceProblems
             _ when service.Service.Spec.IsJob() => (ProblemSeverity.NoSeverity, null),
             _ when HasLongDowntime(service, cluster) => (ProblemSeverity.Critical, TimeSpan.Zero),
             _ when cluster.TasksOf(service.Service.Id).Any(task => IsOverdue(task, cluster)) => (severity, TimeSpan.Zero),
+
+            // No incident, but the next machine must not be rebooted yet.
+            _ when IsReturningFromShutdown(service, cluster) => (severity, null),
             _ => (ProblemSeverity.NoSeverity, null),
         };
     }
+
+    private static bool IsReturningFromShutdown(ServiceDigest service, WhySnapshot cluster) => cluster.TasksOf(service.Service.Id)
+        .GroupBy(static task => (task.Slot, Node: task.Slot == 0 ? task.NodeId : ""))
+        .Where(static slot => slot.Any(static task => task.IsWanted() && task.Observed() < TaskState.Running))
+        .Any(static slot => TaskErrors.IsMachineShutdown(slot.Where(static t => !t.IsWanted()).MaxBy(TaskFacts.CreatedAt)?.Status));
 
     private static bool IsOutage(ServiceDigest service, WhySnapshot cluster) =>
         service.IsDown || (cluster.RouteOutageOf(service.Service) is { } outage && RouteOutages.IsSevere(outage));

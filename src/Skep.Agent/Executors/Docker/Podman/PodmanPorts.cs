@@ -9,7 +9,8 @@ namespace Skep.Agent.Executors.Docker.Podman;
 /// </summary>
 internal sealed class PodmanPorts(EngineClient engine, TimeProvider time)
 {
-    public const string Closed = "Podman's firewall rules for its ports are missing: run sudo podman network reload --all on its node";
+    public const string Closed = "Podman's firewall rules for its ports are missing: run sudo podman network reload --all on its node. "
+        + "If that does not restore them, it needs a new container";
 
     public static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(15);
 

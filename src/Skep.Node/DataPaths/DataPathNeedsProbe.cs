@@ -100,7 +100,7 @@ internal static class DataPathNeedsProbe
         .Split(':', StringSplitOptions.RemoveEmptyEntries).Select(directory => Path.Combine(directory, program))
         .FirstOrDefault(File.Exists);
 
-    private static async Task<int?> EngineSwarmPortAsync(string socket, CancellationToken ct)
+    internal static async Task<int?> EngineSwarmPortAsync(string socket, CancellationToken ct)
     {
         try
         {
@@ -110,6 +110,13 @@ internal static class DataPathNeedsProbe
                 ConnectCallback = async (_, token) => new NetworkStream(await UnixSocket.ConnectAsync(socket, token), ownsSocket: true),
             })
             { Timeout = EngineTimeout, MaxResponseContentBufferSize = MaxInfoBytes };
+
+            // Podman has no swarm mode, and its /info runs the package manager, which takes too long on a busy machine.
+            using HttpResponseMessage ping = await http.GetAsync(new Uri("http://engine/_ping"), ct);
+            if (ping.Headers.Contains("Libpod-Api-Version"))
+            {
+                return null;
+            }
             using var info = JsonDocument.Parse(await http.GetByteArrayAsync(new Uri("http://engine/info"), ct));
             return SwarmPort(info.RootElement);
         }

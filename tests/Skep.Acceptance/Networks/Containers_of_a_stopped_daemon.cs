@@ -36,6 +36,10 @@ public sealed class Containers_of_a_stopped_daemon(SharedLan.Fixture shared)
             Assert.Equal("imok", (await task.RunAsync(Ruok)).Ok);
             Assert.Contains(" brokers:", (await task.RunAsync("kcat -b streams.skep.internal:9092 -L -m 15")).Ok, StringComparison.Ordinal);
         }
+
+        // A task enters the endpoint table a moment after it is RUNNING.
+        await c.UntilAsync("the task has its name", async () =>
+            (await task.RunAsync("busybox nslookup -type=a tasks.orphan.")).Output.Contains($"Address: {own}\n", StringComparison.Ordinal));
         await WorksAsync();
         _ = (await task.RunAsync($"(while [ ! -e /done ] && busybox usleep 20000; do echo \"$({Ruok})\"; done) >/responses 2>&1 &")).Ok;
         try

@@ -38,6 +38,24 @@ public sealed class What_a_data_path_needs
         Assert.Equal(port, DataPathNeedsProbe.SwarmPort(JsonElement.Parse(info)));
 
     [Fact]
+    public async Task Podman_is_not_asked_for_its_info_which_may_be_slow()
+    {
+        CancellationToken ct = TestContext.Current.CancellationToken;
+        string path = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
+        using var podman = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        podman.Bind(new UnixDomainSocketEndPoint(path));
+        podman.Listen();
+
+        Task<int?> port = DataPathNeedsProbe.EngineSwarmPortAsync(path, ct);
+        using Socket connection = await podman.AcceptAsync(ct);
+        using var request = new StreamReader(new NetworkStream(connection));
+        Assert.Equal("GET /_ping HTTP/1.1", await request.ReadLineAsync(ct));
+        await connection.SendAsync("HTTP/1.1 200 OK\r\nLibpod-Api-Version: 5.4.2\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), ct);
+
+        Assert.Null(await port);
+    }
+
+    [Fact]
     public void A_bound_port_is_found()
     {
         using var socket = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));

@@ -276,7 +276,8 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
         while (true)
         {
             using var period = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            await Task.WhenAny(_refresh.WaitAsync(period.Token), Task.Delay(DescribePeriod, options.Time, period.Token));
+            var due = Task.Delay(DescribePeriod, options.Time, period.Token);
+            await Task.WhenAny(_refresh.WaitAsync(period.Token), due, _describer.Pending ?? due);
             await period.CancelAsync();
             ct.ThrowIfCancellationRequested();
             if (!(await _describer.DescribeAsync(ct)).Equals(_description))

@@ -23,6 +23,9 @@ public static class NodeTraits
     /// <summary>The engine label of a node whose machine is shutting down. It stays until the node has started again.</summary>
     public const string ShutdownLabel = "skep.shutdown";
 
+    /// <summary>The engine label of a node whose engine is Podman.</summary>
+    public const string PodmanLabel = "skep.podman";
+
     /// <summary>Whether the node has announced a shutdown of its machine, and so takes no tasks.</summary>
     public static bool IsShuttingDown(NodeDescription? description) => description?.Engine?.Labels.ContainsKey(ShutdownLabel) == true;
 

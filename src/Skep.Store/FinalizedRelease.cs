@@ -22,9 +22,9 @@ public static class FinalizedRelease
         Stored.Put(tx, Key, new() { Value = SkepMark.Version });
     }
 
-    // An earlier release can still restore a backup that has the record.
-    public static bool Has(IStoreView view, Feature feature) =>
-        feature.IsIn(Stored.Find(view, Key)?.Value) && view.List<Node>().FindManagerWithout(feature) is null;
+    // An earlier release can still restore a backup that has the record. A manager that is joining has no description yet.
+    public static bool Has(IStoreView view, Feature feature) => feature.IsIn(Stored.Find(view, Key)?.Value)
+        && view.List<Node>().Where(static node => node.Description is not null).FindManagerWithout(feature) is null;
 
     /// <summary>Why a feature cannot be used yet; null if it can.</summary>
     /// <param name="use">The subject of the sentence, such as "a fixed address".</param>

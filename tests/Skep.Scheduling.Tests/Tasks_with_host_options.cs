@@ -23,6 +23,17 @@ public sealed class Tasks_with_host_options
     }
 
     [Fact]
+    public void Avoid_Podman_with_an_option_that_it_lacks()
+    {
+        Node podman = Allowing("").With(static n => n.Description.Engine.Labels[NodeTraits.PodmanLabel] = "true");
+        SwarmTask task = A.Task("t").With(static t => t.Spec.Container.Mounts.Add(new Mount { VolumeOptions = new() { Subpath = "a" } }));
+
+        Assert.Equal(FeasibilityFilters.HostOptions, Check(task, podman));
+        Assert.Equal(FeasibilityFilters.None, Check(task, Allowing("")));
+        Assert.Equal(FeasibilityFilters.None, Check(A.Task("plain"), podman));
+    }
+
+    [Fact]
     public void Share_no_cached_result_with_tasks_that_need_other_access() => Assert.NotEqual(
         TaskRequirements.Of(With("skep.privileged", "true")).NodeOnlyKey, TaskRequirements.Of(With("skep.devices", "/dev/a")).NodeOnlyKey);
 

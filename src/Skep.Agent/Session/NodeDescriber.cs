@@ -22,6 +22,9 @@ internal sealed class NodeDescriber(IExecutor executor, AgentOptions options)
     /// <summary>Adds <see cref="NodeTraits.ShutdownLabel"/>.</summary>
     public bool IsShuttingDown { get; set; }
 
+    /// <summary>The executor's response, if the last description was returned without it.</summary>
+    public Task? Pending => IsShuttingDown ? null : _request;
+
     /// <summary>Returns the current description. Equal properties always give equal descriptions. One call at a time.</summary>
     public async Task<NodeDescription> DescribeAsync(CancellationToken ct)
     {
@@ -62,6 +65,11 @@ internal sealed class NodeDescriber(IExecutor executor, AgentOptions options)
     // If the executor is slow, its previous description is used, and a later call gets the response.
     private async Task<NodeDescription> DescribeExecutorAsync(CancellationToken ct)
     {
+        if (IsShuttingDown && _last is not null)
+        {
+            return _last;
+        }
+
         Task<NodeDescription> request = _request ??= executor.DescribeAsync(CancellationToken.None);
         await ((Task)request).WaitAsync(_last is null ? FirstTimeout : Timeout, options.Time, ct)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

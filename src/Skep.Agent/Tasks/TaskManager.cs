@@ -65,6 +65,12 @@ internal sealed class TaskManager : IDisposable
     {
         (_task, _controller, _moved, _whyWait, _time, _logger) = (task, controller, moved, whyWait, time, logger);
         (_endpoint, _imageVolumes, _startLimit) = (endpoint, imageVolumes, new(time));
+        if (TaskErrors.IsStoppingWithMachine(task.Status))
+        {
+            // The power went off before the task had stopped. Its end is still no failure.
+            _ = StopWithMachineAsync();
+        }
+
         _running = Task.Run(RunAsync);
     }
 
@@ -373,6 +379,12 @@ internal sealed class TaskManager : IDisposable
 
     private async Task<(TaskStatus Status, StepOutcome Outcome)> TakeStepAsync(SwarmTask task, IController controller, CancellationToken ct)
     {
+        if (_stopsWithMachine && HasStarted(task) && !TaskErrors.IsStoppingWithMachine(task.Status))
+        {
+            var now = _time.GetUtcNow().ToTimestamp();
+            return (new(task.Status) { Message = TaskErrors.StoppingWithMachine, Timestamp = now }, StepOutcome.Moved);
+        }
+
         (TaskStatus status, StepOutcome outcome) = await TaskStep.TakeAsync(task, controller, _endpoint, _time, ct);
         bool isOverdue = _startLimit.Count(task, status, outcome);
         if (isOverdue)

@@ -22,6 +22,9 @@ public static class TaskErrors
     /// <summary>The message of a task that its node has stopped on its own.</summary>
     public const string MachineShutdown = "stopped by a shutdown of its machine";
 
+    /// <summary>The message of such a task until it has ended. It gets no more traffic.</summary>
+    public const string StoppingWithMachine = "stopping for a shutdown of its machine";
+
     /// <summary>The error of a STARTING task that would be unhealthy, but for the start period of its service's defaults.</summary>
     public const string NotHealthyYet = "its health check is failing, and has 10 minutes from the start to pass; see the service's logs";
 
@@ -66,14 +69,17 @@ public static class TaskErrors
 
     public static bool IsMachineShutdown(TaskStatus? status) => status?.Message == MachineShutdown;
 
+    public static bool IsStoppingWithMachine(TaskStatus? status) =>
+        status is { State: <= Docker.Swarmkit.V1.TaskState.Running, Message: StoppingWithMachine };
+
     public static string EngineUnresponsive(string socket, string reason) => $"the engine at {socket}{NotResponding}{reason}";
 
     public static bool IsEngineUnresponsive(string error) =>
         error.Contains("the engine at ", StringComparison.Ordinal) && error.Contains(NotResponding, StringComparison.Ordinal);
 
     /// <summary>Whether a task is RUNNING, and its node does not know better.</summary>
-    public static bool IsAlive(TaskStatus? status) =>
-        status?.State == Docker.Swarmkit.V1.TaskState.Running && !status.Err.EndsWith(ProcessExited, StringComparison.Ordinal);
+    public static bool IsAlive(TaskStatus? status) => status?.State == Docker.Swarmkit.V1.TaskState.Running
+        && !status.Err.EndsWith(ProcessExited, StringComparison.Ordinal) && !IsStoppingWithMachine(status);
 
     public static bool IsFailingItsCheck(TaskStatus? status) =>
         status?.State == Docker.Swarmkit.V1.TaskState.Running && status.Err.Contains(CheckFailing, StringComparison.Ordinal);

@@ -10,22 +10,15 @@ public static partial class NatTargets
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
     private static readonly string[] Tables = ["table inet netavark", "table inet firewalld"];
 
-    /// <summary>Null if the rules cannot be read, as without root or while a table is being deleted.</summary>
-    public static async Task<IReadOnlySet<string>?> ListAsync()
+    /// <exception cref="IOException">The rules cannot be read, as without root or while a table is being deleted.</exception>
+    public static async Task<IReadOnlySet<string>> ListAsync()
     {
-        try
+        var rules = new StringBuilder(Command.Find("iptables") is null ? "" : await RunAsync("iptables", "-w", "-t", "nat", "-S"));
+        foreach (string table in Tables.Intersect((await RunAsync("nft", "list", "tables")).Split('\n')))
         {
-            var rules = new StringBuilder(Command.Find("iptables") is null ? "" : await RunAsync("iptables", "-w", "-t", "nat", "-S"));
-            foreach (string table in Tables.Intersect((await RunAsync("nft", "list", "tables")).Split('\n')))
-            {
-                rules.Append(await RunAsync("nft", "--terse", "list", table));
-            }
-            return Target().Matches(rules.ToString()).Select(static match => match.Groups[1].Value).ToHashSet();
+            rules.Append(await RunAsync("nft", "--terse", "list", table));
         }
-        catch (IOException)
-        {
-            return null;
-        }
+        return Target().Matches(rules.ToString()).Select(static match => match.Groups[1].Value).ToHashSet();
     }
 
     private static Task<string> RunAsync(string tool, params string[] arguments) => Command.RunAsync(tool, arguments, "", CommandTimeout);

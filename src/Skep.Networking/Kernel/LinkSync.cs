@@ -9,6 +9,9 @@ internal sealed class LinkSync
 {
     private const int AddressInUse = 98, Exists = 17;
 
+    // The tunnels that worked before the first pass. Their bridges lack the guard if an earlier release has set them up.
+    private readonly HashSet<string> _adopted = [];
+    private bool _isFirstPass = true;
     private Dictionary<string, Link> _tunnels = [];
     private bool _areEntriesApplied;
 
@@ -20,10 +23,11 @@ internal sealed class LinkSync
     public void Apply(Claims wanted, Changes changes, bool checkLinks, bool verify, SyncReport report)
     {
         int errors = report.Errors.Count;
-        if (checkLinks || verify || !_areEntriesApplied
+        bool guardsAdopted = _adopted.Count > 0 && changes.Added.Exists(static o => o is LiveAddress);
+        if (checkLinks || verify || guardsAdopted || !_areEntriesApplied
             || changes.All.Any(static o => o is Tunnel or Demand or TransitSetting or RoutingRule { Mark: 0 }))
         {
-            report.Try("read the links", () => SyncLinks(wanted, verify, report));
+            report.Try("read the links", () => SyncLinks(wanted, verify, guardsAdopted, report));
         }
         bool wereApplied = _areEntriesApplied;
         if (wereApplied)
@@ -83,7 +87,7 @@ internal sealed class LinkSync
             && (present.Contains(Reserved.Transit6) || !wanted.Contains(new RoutingRule(IPv6: true, RoutingRule.End)));
     }
 
-    private void SyncLinks(Claims wanted, bool verify, SyncReport report)
+    private void SyncLinks(Claims wanted, bool verify, bool guardsAdopted, SyncReport report)
     {
         Dictionary<string, Link> links = Links.List();
 
@@ -111,7 +115,13 @@ internal sealed class LinkSync
                     links.Remove(link.Name);
                     (link, wasChanged) = Ensure(tunnel, links, wanted);
                 }
-                if (tunnel.Network is { } network && (wasChanged || !IsReady(tunnel.Name)))
+                bool needsGuard = wasChanged || !IsReady(tunnel.Name) || (guardsAdopted && _adopted.Contains(tunnel.Name));
+                if (_isFirstPass && !wasChanged)
+                {
+                    // The kernel drops a bridge's packets while it adds the qdisc. An upgrade loses none, so that waits for a new task.
+                    _adopted.Add(tunnel.Name);
+                }
+                else if (tunnel.Network is { } network && needsGuard)
                 {
                     BridgeGuard.Install(links[network.Bridge], network);
                 }
@@ -123,7 +133,11 @@ internal sealed class LinkSync
                 }
             });
         }
-        _tunnels = ready;
+        if (guardsAdopted)
+        {
+            _adopted.Clear();
+        }
+        (_tunnels, _isFirstPass) = (ready, false);
         EnableHairpins(links, wanted, report);
     }
 

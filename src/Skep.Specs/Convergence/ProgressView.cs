@@ -209,6 +209,7 @@ public sealed class ProgressView
             TaskState.Running when !IsJob && TaskReplacement.IsAdvisedIn(error) => SlotState.Differs,
             TaskState.Starting when error == TaskErrors.NotHealthyYet => SlotState.Starting,
             TaskState.Starting or TaskState.Running when error.Length > 0 => SlotState.Impaired,
+            TaskState.Running when TaskErrors.IsStoppingWithMachine(task.Status) => SlotState.Starting,
             TaskState.Running => task.DesiredState == state ? SlotState.Done : SlotState.Starting,
             <= TaskState.Pending when error.Length > 0 => SlotState.Unschedulable,
             _ when _snapshot.WaitsForData(task) => SlotState.Unschedulable,

@@ -58,6 +58,24 @@ public sealed class A_machine_that_shuts_down
         await UntilStreamsAsync(node, "why orders", "all replicas are in sync");
     }
 
+    [Fact]
+    public async Task Is_in_the_status_while_a_task_is_stopping_and_counts_no_failure_if_the_power_goes_off_first()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(2);
+        await c.StartEchoAsync("slow", 1, c[2].Only, "--stop-signal=SIGWINCH", "--stop-grace-period=10m");
+
+        c[2].Daemon.Signal(Posix.User2);
+
+        await c.UntilPrintsAsync("node node-2: The machine is shutting down", "cluster", "status");
+        await c.UntilPrintsAsync("service slow: A machine is shutting down, 0 of 1", "cluster", "status");
+        await c[2].Machine.PowerOffAsync();
+        await c[2].Daemon.EndedAsync();
+        await BootAsync(c[2]);
+
+        await c.TasksAsync("slow", 1, static task => TaskErrors.IsAlive(task.Status));
+        Assert.Contains(await c.Skep.TasksAsync("slow"), static task => TaskErrors.IsMachineShutdown(task.Status));
+    }
+
     private static Task<string> StreamsAsync(LanNode node, string command) =>
         node.Machine.RunAsync($"{Programs.Swarmctl} --socket {node.Daemon.Socket} streams {command}");
 

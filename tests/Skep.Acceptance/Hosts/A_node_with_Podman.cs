@@ -30,6 +30,8 @@ public sealed class A_node_with_Podman
         _ = (await c.Skep.CtlWithInputAsync(Stack, "stack", "deploy", "--detach", "-c", "-", "app")).Ok;
         LanTask web = (await c.TasksAsync("app_web", 1))[0];
         await ServesAsync();
+        await c.CreateEchoAsync("part", "--detach", node.Only, "--mount", "source=data,target=/data,volume-subpath=a");
+        await c.UntilPrintsAsync("volume subpath.*Podman", "service", "why", "part");
 
         await node.Machine.RunAsync("nft flush ruleset");
 

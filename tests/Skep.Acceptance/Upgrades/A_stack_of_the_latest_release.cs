@@ -78,6 +78,7 @@ public sealed class A_stack_of_the_latest_release
         Assert.Contains("update  service  shop_web", await DeployAsync(c, Programs.Swarmctl, edition: 2));
         web = await c.TasksAsync("shop_web", 3, static task => task.Spec.Container.Env.Contains("EDITION=2"));
         containers = await ContainersAsync(c);
+        Assert.Contains("clsact", await db.Node.Machine.RunAsync("tc qdisc show"));
 
         // The node that returns has the volume, and has stored what the new version wrote.
         await using (Traffic traffic = await StartTrafficAsync(c, web, db))

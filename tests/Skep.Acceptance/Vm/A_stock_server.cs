@@ -192,7 +192,10 @@ public sealed class A_stock_server(ServerOnLan server, Packages packages) : ICla
     [Fact]
     public async Task Step_9_Becomes_an_encrypted_cluster_of_its_own_on_Podman_whose_stack_outlasts_a_reboot()
     {
+        await Vm.CopyInAsync(await packages.DebAsync(), "/tmp/new.deb");
         string output = await Vm.RunAsync($"""
+            apt-get install -y /tmp/new.deb
+            ufw allow 22/tcp; ufw --force enable
             systemctl disable --now docker.socket docker containerd
             systemctl enable --now podman.socket
             podman {ImportImage}

@@ -64,6 +64,26 @@ public sealed class A_node_that_shuts_down
         Assert.Equal((2, UpdateStatus.Types.UpdateState.Updating), (_manager.Running().Count, _manager.Service().UpdateStatus.State));
     }
 
+    [Fact]
+    public void Has_the_successor_monitored_of_a_task_that_was_in_its_monitor_period()
+    {
+        _manager.Create(static s => (s.Replicated, s.Update) = (new() { Replicas = 1 }, new() { Monitor = Seconds(30) }));
+        _manager.RunUntilRunning(1);
+        _manager.Update(Image("next"));
+        _manager.RunUntil(() => _manager.Running() is [{ Spec.Container.Image: "next" }], "the new task runs");
+        _manager.Run(20);
+
+        ShutDown(_manager.Running()[0].NodeId);
+        _manager.Run(20);
+        _manager.Write(tx => tx.Update(new SwarmTask(tx.List<SwarmTask>().Single(static t => t.IsWanted()))
+        {
+            Status = new() { State = TaskState.Failed },
+        }));
+        _manager.Run(1);
+
+        Assert.Equal(UpdateStatus.Types.UpdateState.Paused, _manager.Service().UpdateStatus.State);
+    }
+
     private void ShutDown(string node, IEnumerable<SwarmTask>? started = null) => _manager.Write(tx =>
     {
         Node announced = tx.Get<Node>(node)!.Clone();

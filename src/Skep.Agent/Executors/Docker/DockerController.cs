@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using Docker.DotNet.Models;
 using Docker.Swarmkit.V1;
@@ -227,20 +226,18 @@ internal sealed class DockerController : IController, IReachableController, IExe
             if (inspection.HasEnded)
             {
                 int code = (int)container.State!.ExitCode;
-                if (code == 0 && _task.JobIteration is null && await MayHaveStoppedWithEngineAsync(container, ct))
+                if (code != 0)
                 {
-                    throw new TaskRejectedException("the container was stopped by a shutdown of its engine or its machine");
-                }
-                if (code == 0 && await WasStoppedByRequestAsync(container, ct))
-                {
-                    throw new TaskRejectedException("the container was stopped through its engine, or by a restart of the engine");
-                }
-                if (code == 0)
-                {
-                    return;
+                    throw new TaskExitedException(code, _health.FindCauseOfExit(container), StatusOf(container));
                 }
 
-                throw new TaskExitedException(code, _health.FindCauseOfExit(container), StatusOf(container));
+                var outcome = new ContainerOutcome(_task, _watch, _process, _services);
+                if (await outcome.WhyNotCompleteAsync(container, GraceOf(_task), _hasRequestedStart, ct) is { } stop)
+                {
+                    throw new TaskRejectedException(stop);
+                }
+
+                return;
             }
 
             await KeepEngineApiAsync(container, ct);
@@ -390,23 +387,6 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private string? FindMismatch(Inspection inspection) =>
         inspection.Container is { } container ? ContainerMismatch.Find(_task, _services.Files.Mounts(_task), container) : null;
 
-    private async Task<bool> WasStoppedByRequestAsync(ContainerInspectResponse container, CancellationToken ct)
-    {
-        if (_task.ServiceId.Length > 0 && _run is null && _watch.MayHaveMissedRestart && await DependsOnEngineAsync(ct))
-        {
-            // An engine can restart so quickly that no request to it fails.
-            return await ContainerExit.WasStoppedAsync(container, GraceOf(_task), wasWatched: false, _services, ct);
-        }
-        if (_task.JobIteration is not null && _run is null)
-        {
-            // A job must not run twice merely because the engine has forgotten its exit.
-            bool wasWatched = !await MayHaveStoppedWithEngineAsync(container, ct);
-            return await ContainerExit.WasStoppedAsync(container, GraceOf(_task), wasWatched, _services, ct);
-        }
-        return ComposeDefaults.RestartsIfStopped(_task)
-            && await ContainerExit.WasStoppedAsync(container, GraceOf(_task), _hasRequestedStart || _watch.HasSeenRunning, _services, ct);
-    }
-
     // The task whose network it uses may have been replaced since the container was created.
     private async Task<Inspection> RejoinNetworkAsync(Inspection inspection, CancellationToken ct)
     {
@@ -453,16 +433,4 @@ internal sealed class DockerController : IController, IReachableController, IExe
             await network.UntilAttachedAsync(ct);
         }
     }
-
-    // A server exits with 0 on the engine's stop signal, and would pass for one that has finished.
-    private async Task<bool> MayHaveStoppedWithEngineAsync(ContainerInspectResponse container, CancellationToken ct)
-    {
-        DateTimeOffset boot = _services.Options.Time.GetUtcNow() - TimeSpan.FromMilliseconds(Environment.TickCount64);
-        bool hasEndedBeforeBoot =
-            DateTimeOffset.TryParse(container.State!.FinishedAt, CultureInfo.InvariantCulture, out DateTimeOffset end) && end < boot;
-        return _task.ServiceId.Length > 0 && (hasEndedBeforeBoot || (_process.HasLostEngine && await DependsOnEngineAsync(ct)));
-    }
-
-    // Podman's service is only its API: containers keep running without it.
-    private async Task<bool> DependsOnEngineAsync(CancellationToken ct) => !await _services.Engine.IsPodmanAsync(ct);
 }

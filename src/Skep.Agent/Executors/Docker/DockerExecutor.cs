@@ -5,6 +5,7 @@ using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Executors.Docker.Images;
 using Skep.Agent.Executors.Docker.Podman;
+using Skep.Api;
 using Skep.Specs.Labels;
 using EngineDescription = Docker.Swarmkit.V1.EngineDescription;
 using NodeDescription = Docker.Swarmkit.V1.NodeDescription;
@@ -115,6 +116,11 @@ public sealed class DockerExecutor : IExecutor
             {
                 description.Engine.Labels[parts[0]] = parts[1];
             }
+        }
+
+        if (_podmanInfo is not null)
+        {
+            description.Engine.Labels[NodeTraits.PodmanLabel] = "true";
         }
 
         foreach ((string type, string name) in await PluginsAsync(info, ct))

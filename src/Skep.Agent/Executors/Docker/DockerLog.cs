@@ -22,6 +22,9 @@ internal static partial class DockerLog
     [LoggerMessage(5206, LogLevel.Information, "the engine at {Socket} responds again")]
     public static partial void EngineResponds(ILogger logger, string socket);
 
+    [LoggerMessage(5207, LogLevel.Warning, "cannot check whether the firewall has Podman's rules for published ports: {Reason}")]
+    public static partial void PortRulesUnknown(ILogger logger, string reason);
+
     [LoggerMessage(8320, LogLevel.Warning, "task {TaskId} gets the engine's socket without the cluster's API: {Reason}")]
     public static partial void OnlyEngine(ILogger logger, string taskId, string reason);
 

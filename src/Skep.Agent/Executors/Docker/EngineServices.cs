@@ -25,5 +25,5 @@ internal sealed record EngineServices(
 
     public AttachmentRequests Attachments { get; } = new();
 
-    public PodmanPorts PodmanPorts { get; } = new(Engine, Options.Time);
+    public PodmanPorts PodmanPorts { get; } = new(Engine, Options.Time, Logger);
 }

@@ -27,6 +27,8 @@ internal static class Headline
             RowState.Failing => Failures(service, cluster) ?? (service.Schedule is null ? $"Failing, {running}" : "Its last run failed"),
             RowState.Waiting => reason is { EngineMessage: "" } ? $"{running}: {reason.Summary}" : $"Waiting for a node, {running}",
             RowState.Updating => service.Service.AwaitsPromotion() ? "Testing an update with canaries" : $"Updating, {running}",
+            RowState.Starting when cluster.TasksOf(service.Service.Id).Any(static t => t.IsStoppingWithMachine()) =>
+                $"A machine is shutting down, {running}",
             RowState.Starting => $"Starting, {running}",
             _ => "",
         };

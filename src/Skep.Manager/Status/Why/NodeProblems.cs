@@ -36,7 +36,9 @@ internal static class NodeProblems
         {
             bool isMissingManager = managers.Missing.Contains(node.Id);
             bool isInMaintenance = StoredMoves.IsDrained(node);
-            if (!isMissingManager && (node.Status?.State == NodeCondition.Ready || isInMaintenance))
+            bool isShuttingDown = NodeTraits.IsShuttingDown(node.Description);
+            bool isReady = node.Status?.State == NodeCondition.Ready && !isShuttingDown;
+            if (!isMissingManager && (isReady || isInMaintenance))
             {
                 continue;
             }
@@ -44,6 +46,7 @@ internal static class NodeProblems
             {
                 _ when LostTasks.IsDown(node) => (Problem.CriticalIf(withOutage.Contains(node.Id)), NodeDelay),
                 _ when isMissingManager => (ProblemSeverity.Warning, ManagerDelay),
+                _ when isShuttingDown => (ProblemSeverity.Warning, null),
                 _ => (ProblemSeverity.NoSeverity, (TimeSpan?)null),
             };
             yield return new(Kind, node.Id, severity, delay, () => Describe(store, node, isMissingManager ? managers : null, cluster.Now));
@@ -69,6 +72,8 @@ internal static class NodeProblems
         const string check = "Check the machine and its network, and restart swarmd there, or remove the node.";
         (string summary, string fix) = node switch
         {
+            _ when NodeTraits.IsShuttingDown(node.Description) && !LostTasks.IsDown(node) =>
+                ("The machine is shutting down", "Wait until it has booted before you reboot the next one."),
             _ when NodeTraits.IsShuttingDown(node.Description) =>
                 ("The machine was shut down", "Start it, or wait for its reboot. If it has booted, check its network and swarmd."),
             _ when LostTasks.IsDown(node) => ($"Down with {UserText.Count(tasks.Length, "task")}{unreplaced}", check),

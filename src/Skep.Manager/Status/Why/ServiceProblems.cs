@@ -66,6 +66,7 @@ internal static class ServiceProblems
             _ when cluster.TasksOf(service.Service.Id).Any(task => IsOverdue(task, cluster)) => (severity, TimeSpan.Zero),
 
             // No incident, but the next machine must not be rebooted yet.
+            _ when cluster.TasksOf(service.Service.Id).Any(TaskFacts.IsStoppingWithMachine) => (severity, null),
             _ when IsReturningFromShutdown(service, cluster) => (severity, null),
             _ => (ProblemSeverity.NoSeverity, null),
         };

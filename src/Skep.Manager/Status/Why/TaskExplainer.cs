@@ -49,6 +49,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     /// <summary>Whether a task is in its desired state.</summary>
     public static bool IsAsDesired(SwarmTask task) => task.IsWanted()
         ? task.DesiredState is TaskState.Running or TaskState.Complete && task.Observed() == task.DesiredState && !IsImpaired(task)
+            && !task.IsStoppingWithMachine()
         : task.HasEnded();
 
     /// <summary>
@@ -320,6 +321,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
                 Kind = Kind.Preparing,
                 Summary = $"{name} has been starting it for {age}; it runs once its health check passes",
             },
+            _ when task.IsStoppingWithMachine() => new() { Kind = Kind.Preparing, Summary = $"{name} is shutting down, and stops it" },
             TaskState.Starting => new() { Kind = Kind.Preparing, Summary = $"{name} has been starting it for {age}" },
             TaskState.Running => new() { Kind = Kind.Preparing, Summary = $"it has been running on {name} for {age}" },
             TaskState.Ready when err.Length > 0 => new() { Kind = Kind.WaitsForOld, Summary = $"{name} is {err}" },

@@ -17,7 +17,7 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
     private static readonly TimeSpan InspectTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(5);
 
-    // After an election, agents need a moment to find the leader.
+    // After an election, agents need a moment to find the leader. A node is also ready shortly before it accepts requests.
     private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan ReconnectInterval = TimeSpan.FromSeconds(1);
 
@@ -48,7 +48,7 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
 
     /// <summary>Has nodes report their volumes now. For one that does not respond in time, its last report counts.</summary>
     public Task RefreshAsync(IEnumerable<Node> nodes, CancellationToken ct) =>
-        Task.WhenAll(nodes.Select(node => _nodes.SendAsync(node, new() { ReportVolumes = true }, RefreshTimeout, ct)));
+        Task.WhenAll(nodes.Select(node => SendPatientlyAsync(node, new() { ReportVolumes = true }, RefreshTimeout, ct)));
 
     /// <inheritdoc cref="FindDirectories"/>
     public async Task<BindSearch> FindDirectoriesAsync(List<Node> nodes, IEnumerable<string> paths, CancellationToken ct)
@@ -85,10 +85,11 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
         Node node, ConnectionRequest request, TimeSpan timeout, CancellationToken ct)
     {
         long started = time.GetTimestamp();
+        TimeSpan retryTime = timeout < ReconnectTime ? timeout : ReconnectTime;
         while (true)
         {
             (ConnectionEnd? end, string failure) = await _nodes.SendAsync(node, request.Clone(), timeout, ct);
-            if (end is not null || time.GetElapsedTime(started) >= ReconnectTime)
+            if (end is not null || time.GetElapsedTime(started) >= retryTime)
             {
                 return (end, failure);
             }

@@ -14,7 +14,10 @@ function fail(why) {
 }
 
 function wordFrom(socket) {
-  return new Promise((resolve) => socket.once("data", (bytes) => resolve(`${bytes}`.trim())).on("error", () => {}).on("close", resolve));
+  return new Promise((resolve) => {
+    socket.once("data", (bytes) => resolve(`${bytes}`.trim()));
+    socket.on("error", () => {}).on("close", () => resolve(""));
+  });
 }
 
 async function ask({ ip, ports }) {

@@ -47,16 +47,21 @@ internal static class PodmanMounts
             DriverOpts = options.DriverConfig?.Options!,
             Labels = options.Labels!,
         };
-        try
+        for (int attempt = 1; ; attempt++)
         {
-            await engine.CallAsync((c, token) => c.Volumes.CreateAsync(request, token), ct);
-        }
-        catch (EngineException e)
-        {
-            // Two tasks may create it at the same time.
-            string message = $"creating volume {name} failed: {e.Message}";
-            bool isRace = e.Message.Contains("already exists", StringComparison.Ordinal);
-            throw isRace ? new TaskTemporaryException(message, e) : new TaskRejectedException(message, e);
+            try
+            {
+                await engine.CallAsync((c, token) => c.Volumes.CreateAsync(request, token), ct);
+                return;
+            }
+            catch (EngineException) when (attempt == 1)
+            {
+                // Of two tasks that create it at the same time, one fails. Its next request finds the volume.
+            }
+            catch (EngineException e)
+            {
+                throw new TaskRejectedException($"creating volume {name} failed: {e.Message}", e);
+            }
         }
     }
 }

@@ -20,6 +20,9 @@ internal static class TaskFacts
     public static bool IsHealthy(this SwarmTask task, Node? node) =>
         task.IsWanted() && !IsUnreachable(node) && TaskErrors.IsAlive(task.Status) && !TaskErrors.IsFailingItsCheck(task.Status);
 
+    /// <summary>Whether a task should run, and its node is stopping it for a shutdown.</summary>
+    public static bool IsStoppingWithMachine(this SwarmTask task) => task.IsWanted() && TaskErrors.IsStoppingWithMachine(task.Status);
+
     /// <summary>When the task was created.</summary>
     public static DateTimeOffset CreatedAt(this SwarmTask task) => TaskTimes.CreatedAt(task);
 

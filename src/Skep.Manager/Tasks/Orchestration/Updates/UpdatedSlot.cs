@@ -42,6 +42,9 @@ internal sealed class UpdatedSlot
         PausedUntil = task.Observed == TaskState.Running ? task.Task.ReportedAt() + settings.Delay : null,
     };
 
+    /// <summary>Waits for the successor of a new task that was stopped before it had proved itself.</summary>
+    public static UpdatedSlot Reopen(SlotKey key, string taskId) => new(key, taskId);
+
     /// <summary>Continues with the slot.</summary>
     /// <returns>True when the slot is done.</returns>
     public bool Step(ServicePlan plan, Slot? slot, UpdateSettings settings, UpdatedTasks made)

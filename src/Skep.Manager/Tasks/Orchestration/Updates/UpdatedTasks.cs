@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Specs;
 
 namespace Skep.Manager.Orchestration;
@@ -31,6 +32,15 @@ internal sealed class UpdatedTasks
             watched.Counted = watched.OverAt - watched.RunningAt > monitor;
         }
     }
+
+    /// <summary>The tasks that a shutdown has stopped in their monitor period. <see cref="Observe"/> forgets them.</summary>
+    public IEnumerable<(SlotKey Key, string TaskId)> FindInterrupted(
+        IReadOnlyDictionary<SlotKey, Slot> slots, DateTimeOffset now, TimeSpan monitor) =>
+        from watched in _tasks
+        where now - watched.Value.RunningAt <= monitor
+        let task = slots.GetValueOrDefault(watched.Value.Key)?.Tasks.Find(t => t.Id == watched.Key)
+        where TaskErrors.IsMachineShutdown(task?.Task.Status)
+        select (watched.Value.Key, watched.Key);
 
     /// <summary>Updates the states of the tasks.</summary>
     public void Observe(IReadOnlyDictionary<SlotKey, Slot> slots, DateTimeOffset now)

@@ -75,6 +75,10 @@ internal sealed class Updater
     /// <summary>Continues as far as possible.</summary>
     public void Step(ServicePlan plan, IReadOnlyDictionary<SlotKey, Slot> slots, IReadOnlyCollection<Slot> dirty)
     {
+        foreach ((SlotKey key, string taskId) in _created.FindInterrupted(slots, plan.Now, _settings.Monitor))
+        {
+            _working[key] = UpdatedSlot.Reopen(key, taskId);
+        }
         _created.Observe(slots, plan.Now);
         foreach (UpdatedSlot slot in _working.Values.ToList())
         {

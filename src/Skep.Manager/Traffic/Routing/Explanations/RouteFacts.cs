@@ -230,6 +230,7 @@ internal sealed class RouteFacts(
     private static string WhyNotServing(SwarmTask task) => task.Observed() switch
     {
         TaskState.Running when TaskErrors.IsAlive(task.Status) => "its node is down",
+        TaskState.Running when TaskErrors.IsStoppingWithMachine(task.Status) => "its machine is shutting down",
         TaskState.Running => "its process has exited, and its engine does not respond",
         var state => $"it is {state.ToString().ToLowerInvariant()}",
     };

@@ -65,6 +65,7 @@ internal static class ScaleBench
     {
         int arrivals = rig.Deployment.Arrivals;
         string address = Target.Of(group).Addresses[leader];
+        ulong epoch = rig.Fleet.Agents.Max(static a => a.TableEpoch);
         var clock = Stopwatch.StartNew();
         group.Kill(leader);
 
@@ -78,6 +79,7 @@ internal static class ScaleBench
         double write = clock.Elapsed.TotalSeconds;
         await Wait.UntilAsync("all new sessions", () => rig.Fleet.Agents.All(a => a.IsConnected && a.Manager != address), ct);
         double last = clock.Elapsed.TotalSeconds;
+        await Wait.UntilAsync("all new endpoint tables", () => rig.Fleet.Agents.All(a => a.TableEpoch > epoch), ct);
         await Wait.UntilAnsweredAsync("all tasks to run", () => rig.Deployment.RunsAsync(survivor, ct), ct);
         return $"a write after {write:0.0} s, all nodes back after {last:0.0} s, {rig.Deployment.Arrivals - arrivals:N0} tasks replaced";
     }

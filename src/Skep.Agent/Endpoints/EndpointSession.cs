@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Channels;
+using Skep.Api;
 using Skep.V1;
 using EndpointsClient = Skep.V1.Endpoints.EndpointsClient;
 
@@ -29,6 +31,10 @@ internal sealed class EndpointSession(
 
     // Managers keep withdrawals in memory only, so a new leader must be told again.
     private readonly ConcurrentDictionary<string, byte> _withdrawn = new(StringComparer.Ordinal);
+
+    // They describe the node's table only between updates.
+    private readonly Dictionary<string, ByteString> _digests = new(StringComparer.Ordinal);
+    private bool _isWithinUpdate;
     private volatile Connection? _connection;
     private volatile ManagerSupport _support;
     private volatile bool _hasTable;
@@ -122,27 +128,35 @@ internal sealed class EndpointSession(
             _ = SendWithdrawalAsync(connection, taskId);
         }
 
-        await AcknowledgeAsync(call, 0, ct);
+        if (_isWithinUpdate)
+        {
+            _digests.Clear();
+        }
+
+        await AcknowledgeAsync(call, new() { IsCompact = true, Digests = { _digests } }, ct);
         while (await call.ResponseStream.MoveNext(ct))
         {
             _support = ManagerSupport.Assumed;
-            await apply(call.ResponseStream.Current, ct);
-            if (!call.ResponseStream.Current.More)
+            EndpointUpdate message = call.ResponseStream.Current;
+            _isWithinUpdate = true;
+            await apply(message, ct);
+            EndpointTopics.UpdateDigests(_digests, message);
+            if (!message.More)
             {
-                _hasTable = true;
+                (_hasTable, _isWithinUpdate) = (true, false);
                 applied();
             }
 
-            await AcknowledgeAsync(call, call.ResponseStream.Current.Sequence, ct);
+            await AcknowledgeAsync(call, new() { Sequence = message.Sequence }, ct);
         }
     }
 
     private static async Task AcknowledgeAsync(
-        AsyncDuplexStreamingCall<EndpointAck, EndpointUpdate> call, ulong sequence, CancellationToken ct)
+        AsyncDuplexStreamingCall<EndpointAck, EndpointUpdate> call, EndpointAck ack, CancellationToken ct)
     {
         try
         {
-            await call.RequestStream.WriteAsync(new EndpointAck { Sequence = sequence }, ct);
+            await call.RequestStream.WriteAsync(ack, ct);
         }
         catch (Exception e) when (e is RpcException or InvalidOperationException or IOException)
         {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Skep.Api;
 using Skep.Networking.Model;
 using Skep.V1;
 
@@ -33,8 +34,13 @@ internal sealed class EndpointTable(string nodeId)
         EndpointUpdate whole = message.Complete || _incomplete is null ? new() { Complete = message.Complete } : _incomplete;
         _incomplete = null;
         whole.Version = message.Version;
-        whole.Put.Add(message.Put);
+        whole.Put.Add(EndpointBlocks.EntriesOf(message));
         whole.Removed.Add(message.Removed);
+        whole.KeptTopics.Add(message.KeptTopics);
+        if (!message.More && whole.KeptTopics.Count > 0)
+        {
+            whole.Put.Add(EndpointTopics.KeptBy(whole, Entries));
+        }
         if (whole.Put.Count + whole.Removed.Count + (whole.Complete ? 0 : Count) > MaxEntries)
         {
             throw new NetworkException($"the endpoint table exceeds the limit of {MaxEntries} entries; use fewer or smaller networks");

@@ -91,6 +91,23 @@ public sealed class EndpointSessionTests : IAsyncLifetime
         await WatchAsync(1);
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task The_next_call_has_the_digests_of_the_table_unless_an_update_was_interrupted(bool isInterrupted, int digests)
+    {
+        Start();
+        ChannelWriter<EndpointUpdate> first = (await WatchAsync(1)).Writer;
+        first.TryWrite(new() { Sequence = 1, Complete = true, Digests = { ["nodes"] = Google.Protobuf.ByteString.CopyFrom(1) } });
+        first.TryWrite(new() { Sequence = 2, More = isInterrupted });
+        first.Complete();
+
+        await PassDelayAsync(1);
+
+        await Table.Acks.CountAsync(4);
+        Assert.Equal((true, digests), (Table.Acks.All[3].IsCompact, Table.Acks.All[3].Digests.Count));
+    }
+
     [Fact]
     public async Task Managers_of_an_earlier_release_are_asked_again_until_they_are_upgraded()
     {

@@ -48,6 +48,23 @@ public sealed class EndpointTableTests : IDisposable
     }
 
     [Fact]
+    public void A_complete_table_may_keep_a_topic_and_change_it_with_a_block()
+    {
+        _table.Apply(new(Update(1, complete: true, "a", "b")) { Put = { new EndpointEntry { Key = "port", Port = new() } } });
+        EndpointEntry added = Update(2, complete: false, new string('c', 100)).Put[0];
+        var message = new EndpointUpdate(Update(2, complete: true))
+        {
+            KeptTopics = { Api.EndpointTopics.Nodes },
+            Removed = { "a" },
+            Blocks = { Api.EndpointBlocks.TryEncode([added]) },
+        };
+
+        List<(EndpointEntry? Old, EndpointEntry? New)> changes = _table.Apply(_table.Assemble(message)!);
+
+        Assert.Equal([("a", null), ("port", null), (null, added.Key)], changes.Select(c => (c.Old?.Key, c.New?.Key)));
+    }
+
+    [Fact]
     public void The_parts_of_an_update_are_applied_together_and_an_interrupted_one_is_discarded()
     {
         Assert.Null(_table.Assemble(new(Update(1, complete: true, "lost")) { More = true }));

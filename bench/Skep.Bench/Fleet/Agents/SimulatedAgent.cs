@@ -34,6 +34,12 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
     /// <summary>Why it lost its latest session.</summary>
     public string WhyLost { get; private set; } = "";
 
+    /// <summary>The epoch of its endpoint table, which each leader advances.</summary>
+    public ulong TableEpoch { get; private set; }
+
+    private EndpointSession Endpoints =>
+        field ??= new(static () => true, CountAsync, static _ => { }, TimeProvider.System, Random.Shared, NullLogger.Instance);
+
     /// <param name="connecting">Limits how many agents connect at the same time.</param>
     public async Task RunAsync(SemaphoreSlim connecting)
     {
@@ -107,8 +113,7 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
             IgnoreAsync(new TaskConnections.TaskConnectionsClient(channel).Listen(new(), cancellationToken: ct)),
             new NodeHealth.NodeHealthClient(channel).ReportAsync(new(), cancellationToken: ct).ResponseAsync,
             ReportUsageAsync(new(channel), ct),
-            new EndpointSession(static () => true, CountAsync, static _ => { }, TimeProvider.System, Random.Shared, NullLogger.Instance)
-                .RunAsync(new(channel), ct)),
+            Endpoints.RunAsync(new(channel), ct)),
     ];
 
     private static async Task IgnoreAsync<T>(AsyncServerStreamingCall<T> call)
@@ -125,6 +130,7 @@ internal sealed class SimulatedAgent(NodeIdentitySource identity, Remotes remote
     private Task CountAsync(EndpointUpdate update, CancellationToken ct)
     {
         TableBytes += update.CalculateSize();
+        TableEpoch = update.More ? TableEpoch : update.Version.Epoch;
         return Task.CompletedTask;
     }
 

@@ -26,6 +26,8 @@ public static class NodeTraits
     /// <summary>The engine label of a node whose engine is Podman.</summary>
     public const string PodmanLabel = "skep.podman";
 
+    public static bool HasPodman(NodeDescription? description) => description?.Engine?.Labels.ContainsKey(PodmanLabel) == true;
+
     /// <summary>Whether the node has announced a shutdown of its machine, and so takes no tasks.</summary>
     public static bool IsShuttingDown(NodeDescription? description) => description?.Engine?.Labels.ContainsKey(ShutdownLabel) == true;
 

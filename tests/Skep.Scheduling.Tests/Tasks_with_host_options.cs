@@ -28,7 +28,7 @@ public sealed class Tasks_with_host_options
         Node podman = Allowing("").With(static n => n.Description.Engine.Labels[NodeTraits.PodmanLabel] = "true");
         SwarmTask task = A.Task("t").With(static t => t.Spec.Container.Mounts.Add(new Mount { VolumeOptions = new() { Subpath = "a" } }));
 
-        Assert.Equal(FeasibilityFilters.HostOptions, Check(task, podman));
+        Assert.Equal(FeasibilityFilters.Podman, Check(task, podman));
         Assert.Equal(FeasibilityFilters.None, Check(task, Allowing("")));
         Assert.Equal(FeasibilityFilters.None, Check(A.Task("plain"), podman));
     }

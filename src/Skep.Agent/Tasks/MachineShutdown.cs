@@ -25,7 +25,7 @@ internal sealed class MachineShutdown(Worker worker, StatusReports reports, Time
     /// <param name="onLimit">Is first given the longest time that this may take.</param>
     public async Task RunAsync(Task announced, Action<TimeSpan> onLimit)
     {
-        worker.IsShuttingDown = true;
+        worker.BeginShutdown();
 
         // An attachment outlasts the reboot, like the container that has it.
         TaskManager[] tasks =

@@ -7,6 +7,7 @@ using Skep.Agent.Endpoints;
 using Skep.Agent.Executors;
 using Skep.Agent.Logs;
 using Skep.Agent.Volumes;
+using Skep.Api;
 using Skep.Specs.Templates;
 
 namespace Skep.Agent.Tasks;
@@ -65,7 +66,7 @@ internal sealed class Worker : IAsyncDisposable
     public bool IsShuttingDown
     {
         get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
+        private set => Volatile.Write(ref field, value);
     }
 
     /// <summary>The tasks that are no longer assigned, and may still be stopping.</summary>
@@ -186,6 +187,27 @@ internal sealed class Worker : IAsyncDisposable
     {
         await ApplyAsync(new AssignmentsMessage { Type = AssignmentsMessage.Types.Type.Complete }, ct);
         await UntilRemovedAsync().WaitAsync(ct);
+    }
+
+    /// <summary>Sets <see cref="IsShuttingDown"/>, and records that in the tasks, because the power may go off before they stop.</summary>
+    public void BeginShutdown()
+    {
+        IsShuttingDown = true;
+        foreach (TaskManager manager in Managers.Where(static m => TaskManager.HasStarted(m.Current)))
+        {
+            Run(() => StoreLatestAsync(manager));
+        }
+
+        // The task may have stored a later status meanwhile, which must stay the last.
+        async Task StoreLatestAsync(TaskManager manager)
+        {
+            SwarmTask? stored = null;
+            while (!ReferenceEquals(stored, manager.Current))
+            {
+                stored = manager.Current;
+                await StoreStatusAsync(stored, stored.Status);
+            }
+        }
     }
 
     /// <summary>Waits for the removals that have begun, except that of orphans: an unavailable engine may never list them.</summary>
@@ -365,7 +387,14 @@ internal sealed class Worker : IAsyncDisposable
         }
 
         // Also during shutdown: the next run must know what was reported to the managers.
-        await _store.PutStatusAsync(id, status, CancellationToken.None);
+        await StoreStatusAsync(manager.Current, status);
+    }
+
+    private ValueTask StoreStatusAsync(SwarmTask task, TaskStatus status)
+    {
+        bool stopsWithMachine = IsShuttingDown && task.Spec?.Attachment is null && status.State is TaskState.Starting or TaskState.Running;
+        TaskStatus stored = stopsWithMachine ? new(status) { Message = TaskErrors.StoppingWithMachine } : status;
+        return _store.PutStatusAsync(task.Id, stored, CancellationToken.None);
     }
 
     private void OnPortProblem(string taskId, string problem) => _ = NoteAsync(taskId, manager => manager.NotePortProblemAsync(problem));

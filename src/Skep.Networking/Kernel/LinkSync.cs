@@ -23,7 +23,7 @@ internal sealed class LinkSync
     public void Apply(Claims wanted, Changes changes, bool checkLinks, bool verify, SyncReport report)
     {
         int errors = report.Errors.Count;
-        bool guardsAdopted = _adopted.Count > 0 && changes.Added.Exists(static o => o is LiveAddress);
+        bool guardsAdopted = _adopted.Count > 0 && changes.Added.Exists(OverlayPlan.IsOfLocalAttachment);
         if (checkLinks || verify || guardsAdopted || !_areEntriesApplied
             || changes.All.Any(static o => o is Tunnel or Demand or TransitSetting or RoutingRule { Mark: 0 }))
         {

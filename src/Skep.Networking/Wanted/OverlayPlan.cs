@@ -9,6 +9,11 @@ namespace Skep.Networking.Wanted;
 /// <summary>The wanted state of the overlay networks that local tasks are on. Pure.</summary>
 internal static class OverlayPlan
 {
+    private const string Hairpins = "hairpin";
+
+    /// <summary>Whether an object stands for the address of a local task on a network.</summary>
+    public static bool IsOfLocalAttachment(KernelObject o) => o is Element { Set: var set } && set == $"{Hairpins}{new IPFamily(false)}";
+
     /// <summary>The state for a local task, including that of its networks.</summary>
     public static IEnumerable<KernelObject> OfLocalTask(NodeView view, DataPath path, string taskId)
     {
@@ -57,7 +62,7 @@ internal static class OverlayPlan
             foreach (IPAddress own in six is null ? [four] : (IPAddress[])[four, six])
             {
                 yield return new LiveAddress(own);
-                yield return new Element($"hairpin{IPFamily.Of(own)}", $"{own} . {own}");
+                yield return new Element($"{Hairpins}{IPFamily.Of(own)}", $"{own} . {own}");
                 foreach (OverlayNetwork other in task.Attachments.Select(static a => a.Network).Where(n => n != network && !n.IsInternal))
                 {
                     yield return new Element($"multihomed{IPFamily.Of(own)}", $"{Ruleset.Quoted(other.Bridge)} . {own}");

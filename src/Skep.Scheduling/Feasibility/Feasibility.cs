@@ -78,6 +78,10 @@ public static class Feasibility
         {
             return FeasibilityFilters.ClusterImage;
         }
+        if ((look & FeasibilityFilters.Podman) != 0 && task.DockerOption is not null && NodeTraits.HasPodman(node.Node.Description))
+        {
+            return FeasibilityFilters.Podman;
+        }
         return FeasibilityFilters.None;
     }
 
@@ -89,12 +93,18 @@ public static class Feasibility
     /// The tasks that must leave a node: it no longer meets their constraints, or their reservations no longer fit. Older tasks have
     /// priority.
     /// </summary>
-    public static IEnumerable<SwarmTask> NoLongerFitting(Node node, IEnumerable<SwarmTask> tasksOnNode)
+    public static IEnumerable<SwarmTask> NoLongerFitting(Node node, IEnumerable<SwarmTask> tasksOnNode) =>
+        NoLongerFitting(node, tasksOnNode, TaskRequirements.Of);
+
+    /// <inheritdoc cref="NoLongerFitting(Node, IEnumerable{SwarmTask})"/>
+    /// <param name="requirementsOf">May return the same for tasks with the same spec.</param>
+    public static IEnumerable<SwarmTask> NoLongerFitting(
+        Node node, IEnumerable<SwarmTask> tasksOnNode, Func<SwarmTask, TaskRequirements> requirementsOf)
     {
         var state = new NodeState(node);
         foreach (SwarmTask task in tasksOnNode)
         {
-            if (Fits(TaskRequirements.Of(task), state, FeasibilityFilters.Staying))
+            if (Fits(requirementsOf(task), state, FeasibilityFilters.Staying))
             {
                 state.Put(task);
             }

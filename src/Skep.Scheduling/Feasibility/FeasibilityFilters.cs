@@ -58,18 +58,21 @@ public enum FeasibilityFilters
     /// <summary>The node's agent can load the cluster's own images.</summary>
     ClusterImage = 1 << 16,
 
+    /// <summary>The node does not use Podman, or that supports the task's options.</summary>
+    Podman = 1 << 17,
+
     /// <summary>The filters for multi-host networks.</summary>
     Networks = Network | NetworkKind | DataPath,
 
     /// <summary>Every filter: may the task be placed here?</summary>
-    All = (1 << 17) - 1,
+    All = (1 << 18) - 1,
 
     /// <summary>The filters that a running task must keep passing; a paused node keeps its tasks.</summary>
     Staying = Resources | Constraints,
 
     /// <summary>The filters that depend only on the node, not on its tasks.</summary>
     NodeOnly = Ready | Plugins | Constraints | Platform | Engine | Runtime | Ingress | Networks | Volume | Labels | HostOptions
-        | ClusterImage,
+        | ClusterImage | Podman,
 
     /// <summary>The filters whose result changes with each task on the node.</summary>
     Usage = Resources | HostPorts | MaxReplicas,

@@ -44,6 +44,7 @@ public static class FeasibilityReport
         FeasibilityFilters.Labels => $"Upgrade a Skep node, add one, or remove the label {task.Label?.Name}.",
         FeasibilityFilters.HostOptions => task.HostOptions!.Remedy(node),
         FeasibilityFilters.ClusterImage => "Upgrade a Skep node, add one, or use an image from a registry.",
+        FeasibilityFilters.Podman => $"Run the service on nodes with Docker, or remove its {task.DockerOption}.",
         _ => "",
     };
 
@@ -130,6 +131,9 @@ public static class FeasibilityReport
             case FeasibilityFilters.ClusterImage:
                 string loader = SkepMark.IsOn(node) ? "an earlier release of Skep" : "Docker's agent";
                 to.Add(new(filter, "image", "an agent that loads the cluster's images", loader));
+                break;
+            case FeasibilityFilters.Podman:
+                to.Add(new(filter, task.DockerOption!, "Docker", "Podman, which does not support that"));
                 break;
             case FeasibilityFilters.HostOptions:
                 to.Add(task.HostOptions!.Describe(node));

@@ -26,6 +26,7 @@ public sealed class NoSuitableNode
         FeasibilityFilters.Labels,
         FeasibilityFilters.HostOptions,
         FeasibilityFilters.ClusterImage,
+        FeasibilityFilters.Podman,
     ];
 
     private readonly int[] _nodesByFilter = new int[Order.Count];
@@ -88,6 +89,7 @@ public sealed class NoSuitableNode
             FeasibilityFilters.Volume => $"volume not usable on {nodes}",
             FeasibilityFilters.Labels => $"skep.* label not supported by the agent on {nodes}",
             FeasibilityFilters.HostOptions => $"host options not allowed on {nodes}",
+            FeasibilityFilters.Podman => $"options not supported by Podman on {nodes}",
             FeasibilityFilters.ClusterImage => $"the cluster's images not supported by the agent on {nodes}",
             _ => "",
         };

@@ -58,6 +58,8 @@ public sealed class TaskRequirements
         _keyWithoutKinds += HostOptions is null ? "" : $"\nH{HostOptions.Key}";
         HasClusterImage = ClusterImage.Is(spec.Container?.Image);
         _keyWithoutKinds += HasClusterImage ? "\nM" : "";
+        DockerOption = PodmanSupport.FindUnsupported(task);
+        _keyWithoutKinds += DockerOption is null ? "" : "\nO";
     }
 
     /// <summary>The service, whose tasks are spread; empty for a task without one.</summary>
@@ -71,6 +73,9 @@ public sealed class TaskRequirements
 
     /// <summary>Whether its image is one of the cluster's, which Docker Engines and releases up to 0.2.0 cannot load.</summary>
     public bool HasClusterImage { get; }
+
+    /// <summary>One of its options that Podman does not support, or null.</summary>
+    public string? DockerOption { get; }
 
     /// <summary>Reserved CPU; 1e9 is one core.</summary>
     public long NanoCpus { get; }

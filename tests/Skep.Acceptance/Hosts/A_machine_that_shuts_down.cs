@@ -63,6 +63,7 @@ public sealed class A_machine_that_shuts_down
     {
         await using LanCluster c = await LanCluster.StartAsync(2);
         await c.StartEchoAsync("slow", 1, c[2].Only, "--stop-signal=SIGWINCH", "--stop-grace-period=10m");
+        await c.StartEchoAsync("db", 1, c[2].Only, "--mount", "source=data,target=/data");
 
         c[2].Daemon.Signal(Posix.User2);
 
@@ -72,8 +73,12 @@ public sealed class A_machine_that_shuts_down
         await c[2].Daemon.EndedAsync();
         await BootAsync(c[2]);
 
-        await c.TasksAsync("slow", 1, static task => TaskErrors.IsAlive(task.Status));
-        Assert.Contains(await c.Skep.TasksAsync("slow"), static task => TaskErrors.IsMachineShutdown(task.Status));
+        foreach (string service in (string[])["slow", "db"])
+        {
+            await c.UntilAsync($"{service} has stopped with its machine", async () =>
+                (await c.Skep.TasksAsync(service)).Any(static task => TaskErrors.IsMachineShutdown(task.Status)));
+            await c.TasksAsync(service, 1);
+        }
     }
 
     private static Task<string> StreamsAsync(LanNode node, string command) =>

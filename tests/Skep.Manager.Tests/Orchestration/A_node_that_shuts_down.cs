@@ -31,6 +31,20 @@ public sealed class A_node_that_shuts_down
     }
 
     [Fact]
+    public void Loses_its_replica_first_when_the_service_is_scaled_down()
+    {
+        _manager.Create(static s => s.Replicated = new() { Replicas = 3 });
+        _manager.RunUntilRunning(3);
+        string node = _manager.Running().Single(static task => task.Slot == 1).NodeId;
+        ShutDown(node, started: []);
+
+        _manager.Update(static s => s.Replicated.Replicas = 1);
+        _manager.Run(1);
+
+        Assert.NotEqual(node, Assert.Single(_manager.Wanted()).NodeId);
+    }
+
+    [Fact]
     public void Gets_its_task_of_a_global_service_back_after_the_boot()
     {
         _manager.Create(static s => s.Global = new());
@@ -64,8 +78,11 @@ public sealed class A_node_that_shuts_down
         Assert.Equal((2, UpdateStatus.Types.UpdateState.Updating), (_manager.Running().Count, _manager.Service().UpdateStatus.State));
     }
 
-    [Fact]
-    public void Has_the_successor_monitored_of_a_task_that_was_in_its_monitor_period()
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(60, false)]
+    [InlineData(60, true)]
+    public void Has_the_successor_monitored_of_a_task_that_was_in_its_monitor_period(int secondsToStop, bool hasElection)
     {
         _manager.Create(static s => (s.Replicated, s.Update) = (new() { Replicas = 1 }, new() { Monitor = Seconds(30) }));
         _manager.RunUntilRunning(1);
@@ -73,7 +90,15 @@ public sealed class A_node_that_shuts_down
         _manager.RunUntil(() => _manager.Running() is [{ Spec.Container.Image: "next" }], "the new task runs");
         _manager.Run(20);
 
-        ShutDown(_manager.Running()[0].NodeId);
+        SwarmTask task = _manager.Running()[0];
+        _manager.Write(tx => tx.Update(new SwarmTask(task) { Status = new(task.Status) { Message = TaskErrors.StoppingWithMachine } }));
+        _manager.Run(secondsToStop);
+        ShutDown(task.NodeId);
+        _manager.Run(1);
+        if (hasElection)
+        {
+            _manager.StartManager();
+        }
         _manager.Run(20);
         _manager.Write(tx => tx.Update(new SwarmTask(tx.List<SwarmTask>().Single(static t => t.IsWanted()))
         {

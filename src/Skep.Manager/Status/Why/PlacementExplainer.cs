@@ -90,6 +90,7 @@ internal static class PlacementExplainer
         FeasibilityFilters.DataPath => "data-path",
         FeasibilityFilters.HostOptions => "host-options",
         FeasibilityFilters.ClusterImage => "cluster-image",
+        FeasibilityFilters.Podman => "podman",
         _ => filter.ToString().ToLowerInvariant(),
     };
 

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Manager.Orchestration.Updates;
 using Skep.Specs.Labels;
 using Skep.V1;
@@ -100,8 +101,8 @@ internal static class ReplicatedServices
         return filled;
     }
 
-    private static bool Runs(ServicePlan plan, Slot slot) =>
-        slot.Tasks.Exists(t => t.IsWanted && t.Observed == TaskState.Running && !TaskFacts.IsUnreachable(plan.NodeOf(t)));
+    private static bool Runs(ServicePlan plan, Slot slot) => slot.Tasks.Exists(t => t.IsWanted && t.Observed == TaskState.Running
+        && !TaskFacts.IsUnreachable(plan.NodeOf(t)) && !NodeTraits.IsShuttingDown(plan.NodeOf(t)?.Description));
 
     private static List<Slot> ScaleDown(ServicePlan plan, List<Slot> filled, int replicas)
     {

@@ -56,7 +56,7 @@ internal sealed class UpdatedSlot
         if (PausedUntil is null)
         {
             PlannedTask? task = Follow(plan, slot, made);
-            if (task is not null && task.Observed < TaskState.Running)
+            if (task is not null && (task.Observed < TaskState.Running || task.Task.IsStoppingWithMachine()))
             {
                 return false;
             }

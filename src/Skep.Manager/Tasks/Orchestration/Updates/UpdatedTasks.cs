@@ -33,13 +33,13 @@ internal sealed class UpdatedTasks
         }
     }
 
-    /// <summary>The tasks that a shutdown has stopped in their monitor period. <see cref="Observe"/> forgets them.</summary>
+    /// <summary>The tasks that a shutdown stops in their monitor period. <see cref="Observe"/> forgets those that have ended.</summary>
     public IEnumerable<(SlotKey Key, string TaskId)> FindInterrupted(
         IReadOnlyDictionary<SlotKey, Slot> slots, DateTimeOffset now, TimeSpan monitor) =>
         from watched in _tasks
         where now - watched.Value.RunningAt <= monitor
         let task = slots.GetValueOrDefault(watched.Value.Key)?.Tasks.Find(t => t.Id == watched.Key)
-        where TaskErrors.IsMachineShutdown(task?.Task.Status)
+        where TaskErrors.IsMachineShutdown(task?.Task.Status) || task?.Task.IsStoppingWithMachine() == true
         select (watched.Value.Key, watched.Key);
 
     /// <summary>Updates the states of the tasks.</summary>

@@ -52,7 +52,7 @@ internal sealed class Updater
         DateTimeOffset since = status.StartedAt?.ToDateTimeOffset() ?? plan.Now;
         var begun = slots
             .Except(dirty)
-            .Select(slot => (Slot: slot, Task: slot.Tasks.Find(t => t.Task.CreatedAt() >= since && !plan.IsDirty(t))))
+            .Select(slot => (Slot: slot, Task: slot.Tasks.Find(IsOfUpdate)))
             .Where(static s => s.Task is not null)
             .ToList();
         var updater = new Updater(service, false, dirty.Count + begun.Count);
@@ -61,6 +61,9 @@ internal sealed class Updater
             updater.TakeOver(plan, slot, task!);
         }
         return updater;
+
+        bool IsOfUpdate(PlannedTask task) =>
+            task.Task.CreatedAt() >= since && !plan.IsDirty(task) && !TaskErrors.IsMachineShutdown(task.Task.Status);
     }
 
     /// <summary>Whether this is the update to the service's current spec.</summary>

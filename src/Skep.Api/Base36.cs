@@ -7,19 +7,26 @@ public static class Base36
 {
     private const string Digits = "0123456789abcdefghijklmnopqrstuvwxyz";
 
+    // A division allocates, so each yields several digits.
+    private const int GroupDigits = 5, GroupBase = 36 * 36 * 36 * 36 * 36;
+
     /// <summary>Converts a number to text, with leading zeros up to <paramref name="padToLength"/> characters.</summary>
     public static string Encode(ReadOnlySpan<byte> bigEndian, int padToLength)
     {
         var value = new BigInteger(bigEndian, isUnsigned: true, isBigEndian: true);
-        Span<char> buffer = stackalloc char[bigEndian.Length * 2 + 1];
+        Span<char> buffer = stackalloc char[bigEndian.Length * 2 + GroupDigits];
         int at = buffer.Length;
         while (!value.IsZero)
         {
-            value = BigInteger.DivRem(value, 36, out BigInteger digit);
-            buffer[--at] = Digits[(int)digit];
+            value = BigInteger.DivRem(value, GroupBase, out BigInteger remainder);
+            int group = (int)remainder;
+            for (int i = 0; i < GroupDigits; i++, group /= 36)
+            {
+                buffer[--at] = Digits[group % 36];
+            }
         }
 
-        return new string(buffer[at..]).PadLeft(padToLength, '0');
+        return new string(buffer[at..].TrimStart('0')).PadLeft(padToLength, '0');
     }
 
     /// <summary>

@@ -17,7 +17,14 @@ public static partial class UnixSocket
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), ct);
+            var endpoint = new UnixDomainSocketEndPoint(path);
+
+            // A failed ConnectAsync formats a stack trace, for which a native binary builds a table of all its methods.
+            if (IsMissing(path))
+            {
+                throw new SocketException((int)SocketError.AddressNotAvailable);
+            }
+            await socket.ConnectAsync(endpoint, ct);
             return socket;
         }
         catch
@@ -49,6 +56,12 @@ public static partial class UnixSocket
             ? (new Socket(new SafeSocketHandle(ends[0], ownsHandle: true)), new Socket(new SafeSocketHandle(ends[1], ownsHandle: true)))
             : throw new IOException($"socketpair: {Marshal.GetLastPInvokeErrorMessage()}");
     }
+
+    // An abstract socket's name starts with a zero, and has no file.
+    private static bool IsMissing(string path) => path[0] != '\0' && Access(path, 0) != 0 && Marshal.GetLastPInvokeError() == Libc.ENOENT;
+
+    [LibraryImport("libc", EntryPoint = "access", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Access(string path, int mode);
 
     [LibraryImport("libc", EntryPoint = "socketpair", SetLastError = true)]
     private static partial int SocketPair(int domain, int type, int protocol, Span<int> ends);

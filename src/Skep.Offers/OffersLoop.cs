@@ -73,6 +73,7 @@ internal sealed class OffersLoop(ClusterStore store, SharedFleet fleet, Func<Mas
             leading = new Leading(new Books(options(), store, fleet, new Random(), Logger), Time.GetTimestamp());
             SetTime(leading);
             (leading.Master, StoreSubscription subscription) = store.LoadAndSubscribe(stored => new Master(leading.Books, stored));
+            subscription.Filter = static change => change.Object is not (Docker.Swarmkit.V1.Config or Docker.Swarmkit.V1.Secret);
             using (subscription)
             {
                 _leading = leading;

@@ -86,6 +86,7 @@ internal static class DaemonCommand
             return 0;
         }
         using var signals = new StopSignals();
+        using var collector = new IdleCollector(TimeProvider.System);
         NodeOptions Read() =>
             SupportedOptions(parsed) with { IsInteractive = signals.IsInteractive, IsMachineStopping = signals.IsMachineStopping };
         bool again = false;
@@ -140,6 +141,8 @@ internal static class DaemonCommand
         .AddFilter("Microsoft", level > LogLevel.Warning ? level : LogLevel.Warning)
         // A failure to bind is already reported by the command's final error.
         .AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None)
+        // While this category has any level, each request gets an activity and a scope.
+        .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None)
         // YARP logs every forwarded call, and the caller already receives the errors.
         .AddFilter("Yarp", LogLevel.None)
         .AddFilter("Grpc", level > LogLevel.Error ? level : LogLevel.Error)

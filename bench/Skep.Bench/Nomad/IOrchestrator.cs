@@ -9,6 +9,9 @@ internal interface IOrchestrator
     /// <summary>Starts the servers from empty directories, and returns when all three vote.</summary>
     Task StartAsync();
 
+    /// <summary>Kills the servers, and deletes their directories.</summary>
+    Task StopAsync();
+
     Task UntilNodesAreReadyAsync();
 
     Task<int> LeaderAsync();

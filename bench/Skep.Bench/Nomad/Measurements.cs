@@ -25,12 +25,13 @@ internal sealed class Measurements(IOrchestrator system)
 
     public async Task<List<Result>> RunAsync()
     {
-        await TimeAsync("cold start to the first write", async () =>
-        {
-            await system.StartAsync();
-            await UntilAsync("a write", () => system.TryWriteAsync(0));
-        });
+        // The first start would also time the compilation of the benchmark's own client.
+        await StartAndWriteAsync();
+        await system.StopAsync();
+        await TimeAsync("cold start to the first write", StartAndWriteAsync);
         await system.UntilNodesAreReadyAsync();
+        await Task.Delay(TimeSpan.FromSeconds(10));
+        _results.Add(new("memory of an idle node, MiB", Processes.OrchestratorMiB() / IOrchestrator.Servers));
         int leader = await system.LeaderAsync();
         await WritesPerSecondAsync(leader, callers: 64, seconds: 1);
         _results.Add(new("writes per second, 1 caller", await WritesPerSecondAsync(leader, callers: 1, seconds: 3), IsRate: true));
@@ -53,6 +54,12 @@ internal sealed class Measurements(IOrchestrator system)
             return UntilAsync("a write", () => system.TryWriteAsync((leader + 1) % IOrchestrator.Servers));
         });
         return _results;
+    }
+
+    private async Task StartAndWriteAsync()
+    {
+        await system.StartAsync();
+        await UntilAsync("a write", () => system.TryWriteAsync(0));
     }
 
     private async Task SingleTasksAsync()

@@ -17,11 +17,22 @@ internal sealed class NomadCluster : IOrchestrator
     {
         for (int server = 0; server < IOrchestrator.Servers; server++)
         {
-            string directory = Path.Combine(Path.GetTempPath(), $"nomad-{server}");
+            string directory = DirectoryOf(server);
             await File.WriteAllTextAsync(directory + ".hcl", Configuration(server, directory));
             _agents.Add(Process.Start("sh", ["-c", "exec nomad agent -config \"$0.hcl\" >\"$0.log\" 2>&1", directory]));
         }
         await LeaderAsync();
+    }
+
+    public async Task StopAsync()
+    {
+        foreach ((int server, Process agent) in _agents.Index())
+        {
+            agent.Kill();
+            await agent.WaitForExitAsync();
+            Directory.Delete(DirectoryOf(server), recursive: true);
+        }
+        _agents.Clear();
     }
 
     public Task UntilNodesAreReadyAsync() => Measurements.UntilAsync("the nodes", async () =>
@@ -78,6 +89,8 @@ internal sealed class NomadCluster : IOrchestrator
     }
 
     public void Kill(int server) => _agents[server].Kill();
+
+    private static string DirectoryOf(int server) => Path.Combine(Path.GetTempPath(), $"nomad-{server}");
 
     private static int PortOf(int server) => 4646 + (10 * server);
 

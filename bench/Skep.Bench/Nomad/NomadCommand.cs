@@ -22,7 +22,9 @@ internal static class NomadCommand
         {
             Options = { rounds, slowDisk },
             Subcommands = { Turn() },
-            Runtime = new() { [RuntimeSettings.TieredCompilation] = "false" },
+
+            // The clients share the cores with the servers, so their threads do not spin.
+            Runtime = new() { [RuntimeSettings.TieredCompilation] = "false", [RuntimeSettings.ThreadPoolSpinLimit] = "0" },
         };
         command.SetAction(
             (parsed, _) => parsed.GetValue(slowDisk) ? SlowDiskAsync() : CompareAsync(parsed.GetValue(rounds)));

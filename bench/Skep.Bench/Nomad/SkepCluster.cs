@@ -16,6 +16,8 @@ internal sealed class SkepCluster(params string[] wrapper) : IOrchestrator
 
     public async Task StartAsync() => _group = await LocalCluster.StartAsync(IOrchestrator.Servers, wrapperOf: _ => wrapper);
 
+    public async Task StopAsync() => await _group.DisposeAsync();
+
     public Task UntilNodesAreReadyAsync() => Measurements.UntilAsync("the nodes", async () =>
         (await _group.ControlOf(0).ListNodesAsync(new())).Nodes.All(static n => n.Status.State == NodeStatus.Types.State.Ready));
 

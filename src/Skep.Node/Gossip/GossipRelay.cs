@@ -30,6 +30,7 @@ internal sealed partial class GossipRelay(
     protected override async Task RunAsync(CancellationToken ct)
     {
         (EngineAddresses engines, StoreSubscription subscription) = store.ReadAndSubscribe(EngineAddresses.From);
+        subscription.Filter = static change => change.Object is Docker.Swarmkit.V1.Node;
         using (subscription)
         {
             GossipConnections? open = null;

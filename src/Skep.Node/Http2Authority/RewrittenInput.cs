@@ -10,8 +10,11 @@ internal static class RewrittenInput
     public static async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         IDuplexPipe original = connection.Transport;
-        var pipe = new Pipe(
-            new PipeOptions(pauseWriterThreshold: 256 * 1024, resumeWriterThreshold: 128 * 1024, useSynchronizationContext: false));
+        var pipe = new Pipe(new PipeOptions(
+            readerScheduler: PipeScheduler.Inline,
+            pauseWriterThreshold: 256 * 1024,
+            resumeWriterThreshold: 128 * 1024,
+            useSynchronizationContext: false));
         using var ended = new CancellationTokenSource();
         Task pump = PumpAsync(original.Input, pipe.Writer, ended.Token);
         connection.Transport = new DuplexPipe(pipe.Reader, original.Output);

@@ -81,6 +81,7 @@ internal sealed class ManagerServer : IAsyncDisposable
                 listen.UseAssumedHttp2();
             });
         });
+        builder.Services.AddSingleton<IMemoryPoolFactory<byte>, ConnectionBuffers>();
         WebApplication app = builder.Build();
         LeaderForwarder forwarder = forwarding(app.Services.GetRequiredService<IHttpForwarder>());
         app.Use(next => http => downloads.InvokeAsync(http, next));

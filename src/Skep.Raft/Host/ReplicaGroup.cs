@@ -297,7 +297,11 @@ public sealed partial class ReplicaGroup : IAsyncDisposable, IGroupInbox
 
     /// <summary>Waits until the group's status meets a condition.</summary>
     public Task<ReplicaStatus> WaitForAsync(Func<ReplicaStatus, bool> wanted, CancellationToken ct = default) =>
-        _board.WaitForAsync(wanted, _completion.Task, ct);
+        _board.WaitForAsync(wanted, _completion.Task, isForMembers: false, ct);
+
+    /// <summary>As <see cref="WaitForAsync"/>, for long waits: writes do not wake it, and it sees new indexes at the next tick.</summary>
+    public Task<ReplicaStatus> WaitForMembersAsync(Func<ReplicaStatus, bool> wanted, CancellationToken ct) =>
+        _board.WaitForAsync(wanted, _completion.Task, isForMembers: true, ct);
 
     /// <summary>Stops accepting proposals, and fails pending calls. The host owns the log.</summary>
     public async ValueTask DisposeAsync()

@@ -10,6 +10,8 @@ namespace Skep.Raft;
 internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? changed)
 {
     private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _nextOfMembers = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ReplicaStatus? _lastOfMembers;
     private int _waiting;
     private volatile bool _hasEnded;
 
@@ -18,14 +20,16 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
 
     /// <summary>Waits until the status meets a condition.</summary>
     /// <param name="completion">The group's completion, which faults with the error that stopped it.</param>
-    public async Task<ReplicaStatus> WaitForAsync(Func<ReplicaStatus, bool> wanted, Task completion, CancellationToken ct)
+    /// <param name="isForMembers">Whether a change of only the indexes can wait for the next tick.</param>
+    public async Task<ReplicaStatus> WaitForAsync(
+        Func<ReplicaStatus, bool> wanted, Task completion, bool isForMembers, CancellationToken ct)
     {
         Interlocked.Increment(ref _waiting);
         try
         {
             while (true)
             {
-                Task next = Volatile.Read(ref _next).Task;
+                Task next = Volatile.Read(ref isForMembers ? ref _nextOfMembers : ref _next).Task;
                 ReplicaStatus status = Status;
                 if (wanted(status))
                 {
@@ -51,9 +55,9 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
     /// <param name="hasTicked">Whether a tick has passed since the last time.</param>
     public void Update(bool hasTicked)
     {
-        if (!hasTicked && Volatile.Read(ref _waiting) == 0
-            && Status.Term == core.Term && Status.LeaderId == core.Leader && Status.Role == RoleOf(core.Role)
-            && Status.IsReady == IsReady(core, applier.Applied) && ReferenceEquals(Status.Configuration, core.Configuration))
+        bool areMembersSame = Status.Term == core.Term && Status.LeaderId == core.Leader && Status.Role == RoleOf(core.Role)
+            && Status.IsReady == IsReady(core, applier.Applied) && ReferenceEquals(Status.Configuration, core.Configuration);
+        if (!hasTicked && Volatile.Read(ref _waiting) == 0 && areMembersSame)
         {
             return;
         }
@@ -74,6 +78,12 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
 
             Interlocked.Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
         }
+
+        if ((hasTicked || !areMembersSame) && !ReferenceEquals(_lastOfMembers, Status))
+        {
+            _lastOfMembers = Status;
+            Interlocked.Exchange(ref _nextOfMembers, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+        }
     }
 
     /// <summary>The group has stopped: the status shows no leader, and waiters are released.</summary>
@@ -82,6 +92,7 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
         Status = Status with { Role = ReplicaRole.Follower, LeaderId = 0, IsReady = false, LagByMember = new Dictionary<ulong, ulong>() };
         _hasEnded = true;
         _next.TrySetResult();
+        _nextOfMembers.TrySetResult();
     }
 
     private static bool IsReady(RaftCore core, ulong applied) => core.Role == Role.Leader && applied >= core.TermStart;

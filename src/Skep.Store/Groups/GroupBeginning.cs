@@ -50,7 +50,7 @@ internal sealed class GroupBeginning
                 if (_store.Members.View is not { IsLeading: true } view
                     || !await AskAllAsync(groupId, view, answers.Reader, ct))
                 {
-                    await Task.Delay(Pace, _time, ct);
+                    await PauseAsync(groupId, ct);
                     continue;
                 }
                 try
@@ -81,6 +81,20 @@ internal sealed class GroupBeginning
         }
         IReadOnlyList<RaftMember> founders = _store.Store.Read(view => GroupBootstrap.Of(groupId, view)) ?? [];
         return founders.Any(f => f.Id == _host.Member.Id) ? founders : [];
+    }
+
+    // A manager that joins gets the record with the log, long before the next round.
+    private async Task PauseAsync(ulong groupId, CancellationToken ct)
+    {
+        using StoreSubscription records = _store.Store.Subscribe();
+        records.Filter = GroupBootstrap.IsRecord;
+        if (!IsOver(groupId))
+        {
+            // A snapshot ends the subscription, and may have the record too.
+            Task written = records.Commits.WaitToReadAsync(ct).AsTask();
+            await written.WaitAsync(Pace, _time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ct.ThrowIfCancellationRequested();
+        }
     }
 
     private async Task<bool> AskAllAsync(ulong groupId, MembersView view, ChannelReader<ulong> answers, CancellationToken ct)

@@ -14,6 +14,8 @@ internal static class GroupBootstrap
 {
     private const string Kind = "skep.group";
 
+    public static bool IsRecord(StoreChange change) => change.Object is Resource { Kind: Kind };
+
     /// <summary>The initial members; null if the group has not started.</summary>
     public static IReadOnlyList<RaftMember>? Of(ulong groupId, IStoreView view) =>
         view.Get<Resource>(Id(groupId))?.Annotations.Labels.OrderBy(static l => l.Key, StringComparer.Ordinal)

@@ -29,7 +29,7 @@ public sealed class GroupMembers
     /// <summary>Waits until the members are as wanted.</summary>
     /// <exception cref="ObjectDisposedException">The group is closed.</exception>
     public async Task<MembersView> WaitForAsync(Func<MembersView, bool> wanted, CancellationToken ct) =>
-        Of(await _group.WaitForAsync(status => wanted(Of(status)), ct));
+        Of(await _group.WaitForMembersAsync(status => wanted(Of(status)), ct));
 
     /// <summary>Catches up with everything that was committed before the call; false if no leader responds.</summary>
     /// <exception cref="ObjectDisposedException">The group is closed.</exception>

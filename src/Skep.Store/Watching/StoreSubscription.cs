@@ -17,6 +17,12 @@ public sealed class StoreSubscription : IDisposable
     /// <summary>The commits. Completes with <see cref="StoreLaggedException"/> when the reader fell behind.</summary>
     public ChannelReader<StoreCommit> Commits => _channel.Reader;
 
+    /// <summary>
+    /// Skips the commits without such a change, so that they do not wake the reader. It runs under the store's lock, so it must look only
+    /// at the change.
+    /// </summary>
+    public Func<StoreChange, bool>? Filter { private get; set; }
+
     /// <summary>Ends the subscription.</summary>
     public void Dispose()
     {
@@ -27,6 +33,10 @@ public sealed class StoreSubscription : IDisposable
     /// <returns>False when the reader lagged and the subscription is over.</returns>
     internal bool Offer(StoreCommit commit)
     {
+        if (Filter is { } filter && !commit.Changes.Any(filter))
+        {
+            return true;
+        }
         if (_channel.Writer.TryWrite(commit))
         {
             return true;

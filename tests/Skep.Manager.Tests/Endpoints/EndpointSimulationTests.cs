@@ -20,7 +20,7 @@ public sealed class EndpointSimulationTests
     [Fact]
     public void Every_node_applies_exactly_its_part_of_the_table()
     {
-        (int updates, int catchUps, int withdrawals, int routed) = (0, 0, 0, 0);
+        (int updates, int catchUps, int withdrawals, int routed, int kept, int blocks) = (0, 0, 0, 0, 0, 0);
         foreach (int seed in Seeds.Take(40, from: 1))
         {
             using var run = new Run(seed);
@@ -29,8 +29,9 @@ public sealed class EndpointSimulationTests
                 Assert.Fail($"seed {seed}: {failure}");
             }
             (updates, catchUps, withdrawals) = (updates + run.Updates, catchUps + run.CatchUps, withdrawals + run.Withdrawals);
-            routed += run.RoutedUpdates;
+            (routed, kept, blocks) = (routed + run.RoutedUpdates, kept + run.KeptTopics, blocks + run.Blocks);
         }
+        Assert.True(kept > 200 && blocks > 200, $"only {kept} topics were kept, and {blocks} blocks sent");
         Assert.True(routed > 200, $"only {routed} tables had routed tasks");
         Assert.True(updates > 1000 && catchUps > 20 && withdrawals > 100, $"too little happened: {(updates, catchUps, withdrawals)}");
     }
@@ -67,6 +68,10 @@ public sealed class EndpointSimulationTests
 
         /// <summary>Complete tables that followed a missed removal.</summary>
         public int CatchUps { get; private set; }
+
+        public int KeptTopics { get; private set; }
+
+        public int Blocks { get; private set; }
 
         public int RoutedUpdates { get; private set; }
 
@@ -183,6 +188,9 @@ public sealed class EndpointSimulationTests
         {
             (node.Watcher, node.InFlight) = (_watchers.Open(node.Id), []);
             node.Table.Reconnect();
+
+            // The first node runs 0.3.0.
+            node.Watcher.Resume(node == _nodes[0] ? new() : node.Table.FirstAck.Clone());
         }
 
         // One of: connect, apply the update in flight, or send the next one if the watcher was woken.
@@ -198,6 +206,8 @@ public sealed class EndpointSimulationTests
                 node.InFlight.ForEach(node.Table.Receive);
                 AssertSame(node.Expected, node.Table);
                 Updates++;
+                KeptTopics += node.InFlight[0].KeptTopics.Count;
+                Blocks += node.InFlight[0].Blocks.Count;
                 RoutedUpdates += node.Table.RouteTasks.Any() ? 1 : 0;
                 CatchUps += node.InFlight[0] is { Complete: true, Sequence: > 1 } ? 1 : 0;
                 node.InFlight = [];

@@ -1,3 +1,4 @@
+using Skep.Api;
 using Skep.V1;
 
 namespace Skep.Manager.Tests.Endpoints;
@@ -7,6 +8,9 @@ internal sealed class Replica
 {
     private readonly Dictionary<string, EndpointEntry> _entries = [];
     private readonly List<EndpointUpdate> _parts = [];
+
+    /// <summary>The first message of its next call, if it resumes.</summary>
+    public EndpointAck FirstAck { get; } = new() { IsCompact = true };
 
     public ulong Sequence { get; private set; }
 
@@ -46,16 +50,18 @@ internal sealed class Replica
         {
             return;
         }
-        if (_parts[0].Complete)
+        var whole = new EndpointUpdate();
+        _parts.ForEach(whole.MergeFrom);
+        whole.Put.Add([.. EndpointBlocks.EntriesOf(whole).Skip(whole.Put.Count)]);
+        Assert.Distinct(whole.Put.Select(e => e.Key).Concat(whole.Removed));
+        if (whole.Complete)
         {
+            whole.Put.Add(EndpointTopics.KeptBy(whole, Entries));
             _entries.Clear();
         }
-        Assert.Distinct(_parts.SelectMany(p => p.Put.Select(e => e.Key).Concat(p.Removed)));
-        foreach (EndpointUpdate update in _parts)
-        {
-            update.Put.ToList().ForEach(e => _entries[e.Key] = e);
-            update.Removed.ToList().ForEach(key => _entries.Remove(key));
-        }
+        whole.Put.ToList().ForEach(e => _entries[e.Key] = e);
+        whole.Removed.ToList().ForEach(key => _entries.Remove(key));
+        _parts.ForEach(p => EndpointTopics.UpdateDigests(FirstAck.Digests, p));
         Version = (part.Version.Epoch, part.Version.Index);
         _parts.Clear();
     }

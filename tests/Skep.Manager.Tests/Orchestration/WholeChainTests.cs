@@ -29,7 +29,9 @@ public sealed class WholeChainTests : IAsyncDisposable
         {
             loop.Start();
         }
-        _agents = Task.Run(PlayAgentsAsync);
+
+        // It subscribes before it returns, so it misses no task.
+        _agents = PlayAgentsAsync();
     }
 
     [Fact]

@@ -102,7 +102,7 @@ public sealed class SchedulerTests : IAsyncDisposable
     public void A_change_does_not_wait_if_the_scheduler_is_idle()
     {
         var debounce = new Debounce(_time);
-        debounce.NoteWork();
+        debounce.NoteWork(tasks: 100);
         _time.Advance(Debounce.Gap);
         debounce.Touch();
 
@@ -117,7 +117,7 @@ public sealed class SchedulerTests : IAsyncDisposable
     {
         var debounce = new Debounce(_time) { Unplaced = unplaced };
         TimeSpan waited = TimeSpan.Zero;
-        debounce.NoteWork();
+        debounce.NoteWork(tasks: 100);
         debounce.Touch();
         while (debounce.Left > TimeSpan.Zero)
         {

@@ -39,7 +39,7 @@ public abstract partial class ManagerLoop : IAsyncDisposable
             }
             _stopping = new();
             CancellationToken ct = _stopping.Token;
-            _running = Task.Run(() => RunAgainAsync(ct), CancellationToken.None);
+            _running = OnOwnThreadAsync(() => RunAgainAsync(ct)).Unwrap();
         }
     }
 
@@ -74,6 +74,12 @@ public abstract partial class ManagerLoop : IAsyncDisposable
     /// fails.
     /// </summary>
     protected abstract Task RunAsync(CancellationToken ct);
+
+    /// <summary>
+    /// Loading a large cluster takes a loop seconds. On the thread pool, a new leader's loops would keep calls waiting for that long.
+    /// </summary>
+    private protected static Task<T> OnOwnThreadAsync<T>(Func<T> load) =>
+        Task.Factory.StartNew(load, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>Releases what the loop keeps between its runs.</summary>
     protected virtual void OnStopped()

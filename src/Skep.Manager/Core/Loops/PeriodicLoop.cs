@@ -12,15 +12,17 @@ internal sealed class PeriodicLoop(TimeSpan interval, Func<Func<CancellationToke
 
     private static readonly TimeSpan MaxExtraPause = TimeSpan.FromSeconds(10);
 
+    public static TimeSpan ExtraPauseAfter(TimeSpan work) => work * PausePerWork < MaxExtraPause ? work * PausePerWork : MaxExtraPause;
+
     protected override async Task RunAsync(CancellationToken ct)
     {
         Func<CancellationToken, Task> step = begin();
         for (TimeSpan extra = TimeSpan.Zero; ;)
         {
-            await Task.Delay(interval + (extra < MaxExtraPause ? extra : MaxExtraPause), Time, ct);
+            await Task.Delay(interval + extra, Time, ct);
             long started = Time.GetTimestamp();
             Task running = step(ct);
-            extra = Time.GetElapsedTime(started) * PausePerWork;
+            extra = ExtraPauseAfter(Time.GetElapsedTime(started));
             await running;
         }
     }

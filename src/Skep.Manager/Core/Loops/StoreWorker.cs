@@ -14,6 +14,9 @@ internal abstract class StoreWorker
     /// <summary>Discards all state and reloads it from the store.</summary>
     public abstract void Load(IStoreLists view);
 
+    /// <summary>Whether <see cref="Observe"/> may need a change. See <see cref="StoreSubscription.Filter"/>.</summary>
+    public abstract bool Concerns(StoreChange change);
+
     /// <summary>Processes a commit.</summary>
     public abstract void Observe(StoreCommit commit);
 

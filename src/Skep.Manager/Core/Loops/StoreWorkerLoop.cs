@@ -17,6 +17,7 @@ internal abstract class StoreWorkerLoop(ClusterStore store, StoreWorker worker, 
             worker.Load(view);
             return 0;
         });
+        subscription.Filter = worker.Concerns;
         using (subscription)
         {
             Task<bool>? more = null;

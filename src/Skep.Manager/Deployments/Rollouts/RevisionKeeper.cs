@@ -19,15 +19,18 @@ internal sealed class RevisionKeeper(ClusterStore store, Func<WhySnapshot> snaps
     // The services that have changed, or whose current revision is not healthy.
     private readonly HashSet<string> _watched = new(StringComparer.Ordinal);
     private DateTimeOffset _last;
+    private TimeSpan _extraPause;
 
     public override DateTimeOffset? NextWake =>
-        _watched.Count == 0 ? null : time.GetUtcNow() < _last ? DateTimeOffset.MinValue : _last + Interval;
+        _watched.Count == 0 ? null : time.GetUtcNow() < _last ? DateTimeOffset.MinValue : _last + Interval + _extraPause;
 
     public override void Load(IStoreLists view)
     {
         _watched.UnionWith(view.List<Service>().Select(static s => s.Id).Concat(ServiceRevisions.Stored.Keys(view)));
         _last = time.GetUtcNow();
     }
+
+    public override bool Concerns(StoreChange change) => change.Object is SwarmTask or Service;
 
     public override void Observe(StoreCommit commit)
     {
@@ -50,7 +53,9 @@ internal sealed class RevisionKeeper(ClusterStore store, Func<WhySnapshot> snaps
         }
         WhySnapshot cluster = snapshot();
         _last = cluster.Now;
+        long began = time.GetTimestamp();
         var outdated = new Queue<string>(_watched.ToList().Where(id => IsOutdated(id, cluster)));
+        _extraPause = PeriodicLoop.ExtraPauseAfter(time.GetElapsedTime(began));
         while (outdated.Count > 0)
         {
             await store.UpdateAsync(WriteSome, ct);

@@ -34,6 +34,8 @@ internal sealed class Deployer(
         _lastRun = DateTimeOffset.MinValue;
     }
 
+    public override bool Concerns(StoreChange change) => change.Object is SwarmTask or Service or Resource;
+
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)

@@ -32,6 +32,9 @@ internal sealed class StackSweeper(ClusterStore store, SemaphoreSlim gate, TimeP
 
     public override void Load(IStoreLists view) => (_lastRun, _due) = (DateTimeOffset.MinValue, DateTimeOffset.MinValue);
 
+    public override bool Concerns(StoreChange change) =>
+        change.Kind == StoreChangeKind.Remove || change.Object is SwarmTask or Node or Service or Resource;
+
     public override void Observe(StoreCommit commit)
     {
         if (commit.Changes.Any(MayFreeSomething))

@@ -26,6 +26,8 @@ internal sealed class StopSequencer(ClusterStore store, ClusterDigest digest, Ti
         _stacks.UnionWith(view.List<Service>().Where(IsWaiting).Select(StoredDeployments.StackOf));
     }
 
+    public override bool Concerns(StoreChange change) => change.Object is Service;
+
     // The marks of a large stack take several commits, and the order needs all of them.
     public override void Observe(StoreCommit commit)
     {

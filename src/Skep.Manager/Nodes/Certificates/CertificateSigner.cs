@@ -30,6 +30,7 @@ public sealed class CertificateSigner : ManagerLoop
     {
         (HashSet<string>? wanted, StoreSubscription subscription) = _store.ReadAndSubscribe(
             view => view.List<Node>().Where(CertificateStates.IsWanted).Select(n => n.Id).ToHashSet(StringComparer.Ordinal));
+        subscription.Filter = static change => change.Object is Node;
         using (subscription)
         {
             // Certificates may have been signed while this loop was not running.

@@ -36,6 +36,7 @@ public sealed class ManagerLock(
         }
 
         (Cluster? cluster, StoreSubscription subscription) = store.ReadAndSubscribe(ClusterObject.Find);
+        subscription.Filter = static change => change.Object is Cluster;
         using (subscription)
         {
             Follow(cluster);

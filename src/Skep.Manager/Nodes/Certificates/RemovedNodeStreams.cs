@@ -16,6 +16,7 @@ public sealed class RemovedNodeStreams(
     protected override async Task RunAsync(CancellationToken ct)
     {
         (Cluster? cluster, StoreSubscription subscription) = store.ReadAndSubscribe(ClusterObject.Find);
+        subscription.Filter = static change => change.Object is Cluster;
         using (subscription)
         {
             Close(cluster);

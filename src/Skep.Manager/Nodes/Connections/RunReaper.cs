@@ -29,6 +29,8 @@ internal sealed partial class RunReaper(ClusterStore store, TimeProvider time, I
         }
     }
 
+    public override bool Concerns(StoreChange change) => change.Object is SwarmTask;
+
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)

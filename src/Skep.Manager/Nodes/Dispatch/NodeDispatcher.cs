@@ -153,6 +153,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
         }
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         (ClusterFacts read, StoreSubscription subscription) = Store.ReadAndSubscribe(ClusterFacts.Read);
+        subscription.Filter = static change => change.Object is Node or Cluster;
         using (subscription)
         {
             SetFacts(read);
@@ -185,7 +186,7 @@ public sealed partial class NodeDispatcher : ManagerLoop
                 SetFacts(Store.Read(ClusterFacts.Read));
                 Router.ResyncAll();
             }
-            Router.Route(commit);
+            Router.Route(commit, Now);
             foreach (StoreChange change in commit.Changes)
             {
                 if (change is { Kind: StoreChangeKind.Remove, Object: Node node })

@@ -133,6 +133,7 @@ public sealed partial class LogHub(ClusterStore store, TimeProvider time, ILogge
     protected override async Task RunAsync(CancellationToken ct)
     {
         using StoreSubscription changes = store.Subscribe();
+        changes.Filter = static change => change.Object is SwarmTask or Node or Service;
         using var running = CancellationTokenSource.CreateLinkedTokenSource(ct);
         lock (_gate)
         {

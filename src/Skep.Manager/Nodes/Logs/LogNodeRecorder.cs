@@ -47,6 +47,8 @@ internal sealed class LogNodeRecorder(ClusterStore store, TimeProvider time) : S
         (_due, _nextSweep) = (time.GetUtcNow(), time.GetUtcNow() + SweepInterval);
     }
 
+    public override bool Concerns(StoreChange change) => change.Object is SwarmTask or Service;
+
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)

@@ -43,6 +43,8 @@ public sealed partial class PromotionLoop(
     private long _transferredAt;
     private string _lastRefusal = "";
     private int _idlePolls;
+    private int _memberCount;
+    private long _joinedAt;
 
     /// <summary>Returns why the manager on a node must not leave yet, or null.</summary>
     internal Func<string, CancellationToken, Task<string?>>? WhyNeeded { get; set; }
@@ -50,22 +52,27 @@ public sealed partial class PromotionLoop(
     protected override async Task RunAsync(CancellationToken ct)
     {
         using StoreSubscription subscription = store.Subscribe();
+
+        // A poll walks all nodes, so commits about tasks and workers trigger none. They only keep the interval short.
+        subscription.Filter = static c => (c.Object is Node node && IsConcerned(node)) || (c.Old is Node old && IsConcerned(old));
         Task? commits = null;
         var disk = new SlowDiskDetector();
         while (true)
         {
+            ulong version = store.Version;
             await StepsAsync(disk, ct);
 
             // Members' progress causes no commits, so the loop also polls. A single manager waits until another joins.
             commits ??= UntilManagerChangesAsync(subscription, ct);
-            bool isAlone = members.View.Members.Count == 1;
+            int count = members.View.Members.Count;
+            _joinedAt = count > _memberCount ? Time.GetTimestamp() : _joinedAt;
+            _memberCount = count;
             using var pace = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            await Task.WhenAny(
-                commits,
-                Task.Delay(isAlone ? SingleNodePace : _idlePolls < IdlePolls ? Pace : RestPace, Time, pace.Token),
-                isAlone ? members.WaitForAsync(static v => v.Members.Count != 1, pace.Token) : Task.Delay(Timeout.Infinite, pace.Token));
+            Task joined = members.WaitForAsync(v => v.Members.Count > count, pace.Token);
+            await Task.WhenAny(commits, Task.Delay(NextPause(), Time, pace.Token), joined);
             await pace.CancelAsync();
             ct.ThrowIfCancellationRequested();
+            _idlePolls = store.Version == version ? _idlePolls : 0;
             if (commits.IsCompleted)
             {
                 await commits;
@@ -74,18 +81,21 @@ public sealed partial class PromotionLoop(
         }
     }
 
-    // A poll walks all nodes, so commits about tasks and workers trigger none. They only keep the interval short.
-    private async Task UntilManagerChangesAsync(StoreSubscription subscription, CancellationToken ct)
+    private static async Task UntilManagerChangesAsync(StoreSubscription subscription, CancellationToken ct)
     {
-        await foreach (StoreCommit commit in subscription.Commits.ReadAllAsync(ct))
+        if (await subscription.Commits.WaitToReadAsync(ct))
         {
-            _idlePolls = 0;
-            if (commit.Changes.Any(static c => (c.Object is Node node && IsConcerned(node)) || (c.Old is Node old && IsConcerned(old))))
-            {
-                return;
-            }
+            subscription.Commits.TryRead(out _);
         }
     }
+
+    private TimeSpan NextPause() => _memberCount switch
+    {
+        1 => SingleNodePace,
+        _ when members.View.Voters.Count() < _memberCount && Time.GetElapsedTime(_joinedAt) < ServiceGroupMembers.JoinTime =>
+            ServiceGroupMembers.CatchUpPace,
+        _ => _idlePolls < IdlePolls ? Pace : RestPace,
+    };
 
     private async Task StepsAsync(SlowDiskDetector disk, CancellationToken ct)
     {

@@ -26,9 +26,9 @@ public sealed partial class ServiceGroupMembers(
     private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(3);
 
     /// <summary>How long the groups are polled quickly after the managers change. A new member needs several steps in each.</summary>
-    private static readonly TimeSpan JoinTime = TimeSpan.FromMilliseconds(300);
+    internal static readonly TimeSpan JoinTime = TimeSpan.FromMilliseconds(500);
 
-    private static readonly TimeSpan CatchUpPace = TimeSpan.FromMilliseconds(20);
+    internal static readonly TimeSpan CatchUpPace = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LeadersPace = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RestPace = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxTransferPause = TimeSpan.FromSeconds(30);
@@ -71,8 +71,8 @@ public sealed partial class ServiceGroupMembers(
             : groups.Any(g => IsBusy(g.Service)) ? LeadersPace
             : RestPace;
         using var woken = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task Change(GroupMembers group, MembersView from) =>
-            group.WaitForAsync(v => v.LeaderId != from.LeaderId || v.IsLeading != from.IsLeading, woken.Token);
+        Task Change(GroupMembers group, MembersView from) => group.WaitForAsync(
+            v => v.LeaderId != from.LeaderId || v.IsLeading != from.IsLeading || v.Voters.Count() != from.Voters.Count(), woken.Token);
         Task[] waits =
         [
             Task.Delay(pace, Time, woken.Token),

@@ -43,6 +43,8 @@ internal sealed partial class FailureRecorder(ClusterStore store, TimeProvider t
         }
     }
 
+    public override bool Concerns(StoreChange change) => change.Object is SwarmTask or Service or Resource;
+
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)

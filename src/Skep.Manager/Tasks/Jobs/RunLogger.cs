@@ -30,6 +30,8 @@ internal sealed partial class RunLogger(ClusterStore store, ILogger logger) : St
         }
     }
 
+    public override bool Concerns(StoreChange change) => change.Object is Resource;
+
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)

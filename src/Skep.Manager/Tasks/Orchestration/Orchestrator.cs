@@ -15,7 +15,7 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
     /// <summary>A service with more tasks than this has a cooldown between plans.</summary>
     public const int LargeService = 1_000;
 
-    /// <summary>With this many tasks in flight, further slots are queued.</summary>
+    /// <summary>With this many tasks in flight, further slots are queued. A large cluster allows more.</summary>
     public const int MaxInFlight = 2_000;
 
     private static readonly TimeSpan RestPerTask = TimeSpan.FromMicroseconds(20);
@@ -69,6 +69,8 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
             }
         }
     }
+
+    public override bool Concerns(StoreChange change) => change.Object is SwarmTask or Node or Service or Network or Resource;
 
     public override void Observe(StoreCommit commit)
     {

@@ -14,7 +14,9 @@ internal sealed class Debounce(TimeProvider time)
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan WaitPerUnplaced = TimeSpan.FromMicroseconds(500);
+    private static readonly TimeSpan RestPerTask = TimeSpan.FromMilliseconds(2);
 
+    private TimeSpan _rest;
     private long _first;
     private long _last;
     private long? _decidedAt;
@@ -32,7 +34,7 @@ internal sealed class Debounce(TimeProvider time)
         {
             if (Unplaced == 0)
             {
-                return _decidedAt is { } decided ? Gap - time.GetElapsedTime(decided) : TimeSpan.Zero;
+                return _decidedAt is { } decided ? _rest - time.GetElapsedTime(decided) : TimeSpan.Zero;
             }
             TimeSpan quiet = Gap - time.GetElapsedTime(_last);
             TimeSpan wait = Gap + (WaitPerUnplaced * Unplaced);
@@ -52,8 +54,8 @@ internal sealed class Debounce(TimeProvider time)
         }
     }
 
-    /// <summary>Records a round that had tasks to place.</summary>
-    public void NoteWork() => _decidedAt = time.GetTimestamp();
+    /// <summary>Records a round that had tasks to place. Few tasks are no burst, so the next round follows sooner.</summary>
+    public void NoteWork(int tasks) => (_decidedAt, _rest) = (time.GetTimestamp(), RestPerTask * tasks < Gap ? RestPerTask * tasks : Gap);
 
     /// <summary>Records the start of a round.</summary>
     public void Clear() => IsPending = false;

@@ -47,6 +47,7 @@ internal sealed partial class Scheduler(
         meter.CreateObservableGauge(
             "skep.volumes.waiting_tasks", () => core.WaitingForVolumes, description: "Tasks waiting for the node that holds their volume");
         meter.CreateObservableCounter("skep.shares.preempted_tasks", () => _preempted, description: "Tasks stopped for another share");
+        subscription.Filter = static change => change.Object is SwarmTask or Node or Service or Network or Resource;
         using (subscription)
         {
             shared.Set(core.Fleet);
@@ -157,7 +158,7 @@ internal sealed partial class Scheduler(
             debounce.Unplaced = 0;
             return;
         }
-        debounce.NoteWork();
+        debounce.NoteWork(core.Waiting);
         long started = Time.GetTimestamp();
         List<Decision> decisions;
         lock (shared.Gate)

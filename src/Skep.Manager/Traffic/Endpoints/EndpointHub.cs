@@ -20,6 +20,7 @@ public sealed partial class EndpointHub(ClusterStore store, TimeProvider time, I
     private const int MaxNamesInLog = 5;
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReconnectTime = TimeSpan.FromMinutes(1);
 
     private static readonly Status Stopped =
         new(StatusCode.Unavailable, "this manager is not serving the endpoint table: it is not the leader, or is reloading; try again");
@@ -74,11 +75,12 @@ public sealed partial class EndpointHub(ClusterStore store, TimeProvider time, I
     }
 
     /// <inheritdoc cref="Watcher.Acknowledge"/>
-    internal bool Acknowledge(Watcher watcher, ulong sequence)
+    internal bool Acknowledge(Watcher watcher, EndpointAck ack)
     {
         lock (_gate)
         {
-            return watcher.Acknowledge(sequence);
+            watcher.Resume(ack);
+            return watcher.Acknowledge(ack.Sequence);
         }
     }
 
@@ -128,7 +130,9 @@ public sealed partial class EndpointHub(ClusterStore store, TimeProvider time, I
 
             // As LoadAndSubscribe, with the index.
             ((ulong index, IStoreLists objects), run.Subscription) = store.ReadAndSubscribe(_ => (store.Version, store.CaptureLists()));
-            var watchers = new Watchers(new EndpointTable(objects, index, _withdrawn), epoch);
+            run.Subscription.Filter = static change => change.Object is SwarmTask or Node or Service or Network or Resource;
+            EndpointTable table = await OnOwnThreadAsync(() => new EndpointTable(objects, index, _withdrawn));
+            var watchers = new Watchers(table, epoch) { KeepsRemovalsUntil = Now + ReconnectTime };
             watchers.Apply([]);
             using var sweeps = new PeriodicTimer(SweepInterval, Time);
             lock (_gate)

@@ -20,8 +20,9 @@ public sealed class EndpointsService(EndpointHub hub, TimeProvider time) : V1.En
     {
         Watcher watcher = await hub.OpenAsync(context.Caller().NodeId, context.CancellationToken);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
-        Task receiving = ReceiveAsync(watcher, requestStream, ending.Token);
-        Task sending = SendAsync(watcher, responseStream, ending.Token);
+        var firstAck = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task receiving = ReceiveAsync(watcher, requestStream, firstAck, ending.Token);
+        Task sending = SendAsync(watcher, responseStream, firstAck.Task, ending.Token);
         try
         {
             Task first = await Task.WhenAny(watcher.Ended, receiving, sending);
@@ -46,19 +47,23 @@ public sealed class EndpointsService(EndpointHub hub, TimeProvider time) : V1.En
             ? throw Refusal.Invalid("task_id is empty: specify one of this node's tasks")
             : new() { PendingNodes = (uint)await hub.WithdrawAsync(context.Caller().NodeId, request.TaskId, context.CancellationToken) };
 
-    private async Task ReceiveAsync(Watcher watcher, IAsyncStreamReader<EndpointAck> acks, CancellationToken ct)
+    private async Task ReceiveAsync(
+        Watcher watcher, IAsyncStreamReader<EndpointAck> acks, TaskCompletionSource firstAck, CancellationToken ct)
     {
         while (await acks.MoveNext(ct))
         {
-            if (!hub.Acknowledge(watcher, acks.Current.Sequence))
+            if (!hub.Acknowledge(watcher, acks.Current))
             {
                 throw Refusal.Invalid($"update {acks.Current.Sequence} was not sent: acknowledge only the updates of this call");
             }
+            firstAck.TrySetResult();
         }
     }
 
-    private async Task SendAsync(Watcher watcher, IServerStreamWriter<EndpointUpdate> updates, CancellationToken ct)
+    private async Task SendAsync(Watcher watcher, IServerStreamWriter<EndpointUpdate> updates, Task firstAck, CancellationToken ct)
     {
+        // It says what the node has already. Without it, the node gets everything.
+        await firstAck.WaitAsync(Watcher.AckTimeout, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (await watcher.Ready.WaitAsync(ct))
         {
             foreach (EndpointUpdate part in hub.Take(watcher))

@@ -12,6 +12,7 @@ internal sealed class FeedRouter(FeedInterest interest, int batch)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, List<NodeFeed>> _feeds = new(StringComparer.Ordinal);
     private readonly HashSet<NodeFeed> _touched = [];
+    private readonly AssignmentPacer _pacer = new();
 
     public bool IsEmpty
     {
@@ -50,20 +51,21 @@ internal sealed class FeedRouter(FeedInterest interest, int batch)
         }
     }
 
-    /// <summary>Wakes the streams that a commit affects, each of them once.</summary>
-    public void Route(StoreCommit commit)
+    /// <summary>Wakes the streams that a commit affects, each of them once. It may leave new tasks to <see cref="WakeDue"/>.</summary>
+    public void Route(StoreCommit commit, TimeSpan now)
     {
         lock (_gate)
         {
+            _pacer.Begin(commit, now);
             foreach (StoreChange change in commit.Changes)
             {
                 switch (change.Object)
                 {
                     case SwarmTask task when interest == FeedInterest.Tasks && !StableTask.IsOwnProgress(change.Old as SwarmTask, task):
-                        Note(task.NodeId, task.Id);
+                        Note(task.NodeId, change);
                         if (change.Old is SwarmTask old && old.NodeId != task.NodeId)
                         {
-                            Note(old.NodeId, task.Id);
+                            Note(old.NodeId, change);
                         }
                         break;
                     case Node node when interest == FeedInterest.Session:
@@ -79,6 +81,17 @@ internal sealed class FeedRouter(FeedInterest interest, int batch)
         }
     }
 
+    /// <summary>Wakes the streams whose delay has ended.</summary>
+    /// <returns>The time until the next delay ends; null if there is none.</returns>
+    public TimeSpan? WakeDue(TimeSpan now)
+    {
+        lock (_gate)
+        {
+            _pacer.TakeDue(now).ForEach(static feed => feed.Wake());
+            return _pacer.NextDue - now;
+        }
+    }
+
     /// <summary>Makes every stream read the store again.</summary>
     public void ResyncAll()
     {
@@ -91,7 +104,7 @@ internal sealed class FeedRouter(FeedInterest interest, int batch)
         }
     }
 
-    private void Note(string nodeId, string taskId)
+    private void Note(string nodeId, StoreChange change)
     {
         if (nodeId.Length == 0 || !_feeds.TryGetValue(nodeId, out List<NodeFeed>? ofNode))
         {
@@ -99,8 +112,12 @@ internal sealed class FeedRouter(FeedInterest interest, int batch)
         }
         foreach (NodeFeed feed in ofNode)
         {
-            feed.Note(taskId);
-            _touched.Add(feed);
+            feed.Note(change.Object.Id);
+            bool isDelayed = _pacer.TryDelay(change, feed, _feeds.Count);
+            if (!isDelayed)
+            {
+                _touched.Add(feed);
+            }
         }
     }
 }

@@ -17,12 +17,13 @@ internal enum FeedInterest
 internal sealed class NodeFeed(FeedRouter owner, string nodeId, int batch) : IDisposable
 {
     private readonly Lock _gate = new();
-    private readonly Signal _changed = new();
     private readonly Signal _full = new();
     private HashSet<string> _taskIds = new(StringComparer.Ordinal);
     private bool _everything;
 
     public string NodeId => nodeId;
+
+    public Signal Changed { get; } = new();
 
     /// <summary>Records a changed task. Call <see cref="Wake"/> after the whole commit is recorded.</summary>
     public void Note(string taskId)
@@ -53,11 +54,11 @@ internal sealed class NodeFeed(FeedRouter owner, string nodeId, int batch) : IDi
                 _full.Set();
             }
         }
-        _changed.Set();
+        Changed.Set();
     }
 
     /// <summary>Waits for a change.</summary>
-    public async Task WaitAsync(CancellationToken ct) => await _changed.WaitAsync(ct);
+    public async Task WaitAsync(CancellationToken ct) => await Changed.WaitAsync(ct);
 
     /// <summary>Waits until a batch is full or the time has passed.</summary>
     public async Task WaitFullAsync(TimeSpan longest, TimeProvider time, CancellationToken ct)

@@ -39,8 +39,9 @@ internal static class StatusChanges
         changed.Status.AppliedBy = appliedBy;
 
         // A problem that comes or goes does not change since when the task runs.
-        bool changesOnlyError = current.State == TaskState.Running && status.State == TaskState.Running && current.Err != status.Err;
-        changed.Status.AppliedAt = (changesOnlyError ? current.AppliedAt : null) ?? Timestamp.FromDateTimeOffset(now);
+        bool keepsRunning = current.State == TaskState.Running && status.State == TaskState.Running
+            && (current.Err != status.Err || TaskErrors.IsStoppingWithMachine(status));
+        changed.Status.AppliedAt = (keepsRunning ? current.AppliedAt : null) ?? Timestamp.FromDateTimeOffset(now);
         tx.Update(changed);
         return true;
     }

@@ -93,6 +93,7 @@ internal sealed class BlobReplicator(ClusterStore store, BlobStore blobs, IImage
     {
         blobs.Files.DeleteLeftovers();
         using StoreSubscription subscription = store.Subscribe();
+        subscription.Filter = StoredImages.IsImage;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task[] parts = [WatchAsync(subscription, ending.Token), RepeatAsync(ending.Token)];
         Task first = await Task.WhenAny(parts);

@@ -82,7 +82,13 @@ internal sealed record TaskAllocation(SwarmTask Seen, IReadOnlyList<NetworkAttac
         }
         // The shallow copy shares lists with the original, so a change of a list needs a deep copy.
         bool listsChange = Attachments.Count > 0 || Seen.Networks.Count > 0;
-        SwarmTask changed = listsChange ? Seen.Clone() : Seen.SharingCopy();
+        SwarmTask changed = Seen.SharingCopy();
+        if (listsChange)
+        {
+            // Only a deep copy has lists of its own. The spec is most of a task, and stays that of its service.
+            (changed.Spec, changed.ServiceAnnotations) = (null, null);
+            changed = new(changed) { Spec = Seen.Spec, ServiceAnnotations = Seen.ServiceAnnotations };
+        }
         if (Seen.ServiceId.Length > 0)
         {
             if (tx.Get<Service>(Seen.ServiceId) is not { } service || !PublishedPorts.AreAllocated(service))

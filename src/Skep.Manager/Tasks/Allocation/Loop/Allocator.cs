@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Skep.Manager.Loops;
@@ -21,6 +22,7 @@ internal sealed partial class Allocator(ClusterStore store, TimeProvider time, I
         using var meter = new Meter("Skep");
         meter.CreateObservableGauge(
             "skep.networks.exhausted_subnets", () => _exhausted.Count, description: "Subnets without a free address for a waiting task");
+        subscription.Filter = static change => change.Object is not (Config or Secret);
         using (subscription)
         {
             await AllocateAsync(core, ct);

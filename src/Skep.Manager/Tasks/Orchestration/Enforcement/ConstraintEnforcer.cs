@@ -15,6 +15,9 @@ internal sealed class ConstraintEnforcer(ClusterStore store, TimeProvider time) 
 {
     private readonly HashSet<string> _dirtyNodes = new(StringComparer.Ordinal);
 
+    // For one step. A new leader checks every task, and those of a service share their spec.
+    private readonly Dictionary<object, TaskRequirements> _bySpec = new(ReferenceEqualityComparer.Instance);
+
     public override DateTimeOffset? NextWake => _dirtyNodes.Count > 0 ? DateTimeOffset.MinValue : null;
 
     public override void Load(IStoreLists view)
@@ -22,6 +25,8 @@ internal sealed class ConstraintEnforcer(ClusterStore store, TimeProvider time) 
         _dirtyNodes.Clear();
         _dirtyNodes.UnionWith(view.List<Node>().Select(static n => n.Id));
     }
+
+    public override bool Concerns(StoreChange change) => change.Object is Node;
 
     public override void Observe(StoreCommit commit)
     {
@@ -43,6 +48,7 @@ internal sealed class ConstraintEnforcer(ClusterStore store, TimeProvider time) 
         }
         List<string> rejected = [.. _dirtyNodes.SelectMany(NoLongerFitting).Select(static t => t.Id)];
         _dirtyNodes.Clear();
+        _bySpec.Clear();
         await store.BatchAsync(rejected, Reject, ct);
     }
 
@@ -58,7 +64,17 @@ internal sealed class ConstraintEnforcer(ClusterStore store, TimeProvider time) 
         List<SwarmTask> enforced = tasks.FindAll(IsEnforced);
         HashSet<string?> ids = [.. enforced.Select(static t => t.Id)];
         return Feasibility.NoLongerFitting(
-            node, enforced.Where(t => !ids.Contains(Succession.InheritsFrom(t))).OrderBy(TaskFacts.CreatedAt));
+            node, enforced.Where(t => !ids.Contains(Succession.InheritsFrom(t))).OrderBy(TaskFacts.CreatedAt), RequirementsOf);
+    }
+
+    private TaskRequirements RequirementsOf(SwarmTask task)
+    {
+        object key = (object?)task.Spec ?? task;
+        if (!_bySpec.TryGetValue(key, out TaskRequirements? requirements))
+        {
+            _bySpec[key] = requirements = TaskRequirements.Of(task);
+        }
+        return requirements;
     }
 
     // The scheduler checks tasks without a node, and tasks that have ended need no check.

@@ -30,6 +30,8 @@ internal sealed class TaskReaper(ClusterStore store, TimeProvider time) : StoreW
         _everything = true;
     }
 
+    public override bool Concerns(StoreChange change) => change.Object is SwarmTask or Node or Cluster;
+
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Grpc.Core;
 using Skep.Manager.Dispatch.Feeds;
 using Skep.Manager.Endpoints.Table;
@@ -26,6 +27,8 @@ internal sealed class Watcher(string nodeId, Subscriptions subscriptions, TableS
     private TimeSpan? _sentAt;
     private TimeSpan? _queuedAt;
     private ulong _sequence;
+    private bool _isCompact;
+    private IDictionary<string, ByteString>? _digestsOfNode;
 
     public string NodeId => nodeId;
 
@@ -39,6 +42,15 @@ internal sealed class Watcher(string nodeId, Subscriptions subscriptions, TableS
 
     /// <summary>The position up to which a topic was sent; null if nothing was.</summary>
     public long? PositionIn(Topic topic) => _positions[topic];
+
+    /// <summary>Takes the first message of the call. It has no effect after the first update.</summary>
+    public void Resume(EndpointAck first)
+    {
+        if (_sequence == 0 && first.IsCompact)
+        {
+            (_isCompact, _digestsOfNode) = (true, first.Digests);
+        }
+    }
 
     /// <summary>Sets the topics that the node gets.</summary>
     public void Subscribe(HashSet<Topic> topics)
@@ -87,9 +99,10 @@ internal sealed class Watcher(string nodeId, Subscriptions subscriptions, TableS
             return [];
         }
         _queuedAt = null;
-        var update = new UpdateParts(_sequence + 1, version, isComplete);
+        var update = new UpdateParts(_sequence + 1, version, isComplete, _isCompact);
         HashSet<string> removed = [];
-        foreach (Topic topic in _leaving.ToList())
+        List<Topic> left = [.. _leaving];
+        foreach (Topic topic in left)
         {
             long sent = _positions[topic]!.Value;
             removed.UnionWith(isComplete ? [] : topic.After(0)
@@ -102,7 +115,12 @@ internal sealed class Watcher(string nodeId, Subscriptions subscriptions, TableS
         }
         foreach (Topic topic in _next.Topics)
         {
-            Collect(topic, isComplete ? 0 : _positions[topic] ?? 0, update, removed);
+            long? sent = isComplete ? FindKeptPosition(topic) : _positions[topic];
+            if (isComplete && sent is not null)
+            {
+                update.Keep(topic);
+            }
+            Collect(topic, sent ?? 0, update, removed);
             _positions[topic] = topic.Position;
             subscriptions.MarkUpToDate(topic, this);
         }
@@ -115,6 +133,12 @@ internal sealed class Watcher(string nodeId, Subscriptions subscriptions, TableS
             _next.Clear(isApplied: true);
             return [];
         }
+        left.ForEach(topic => update.SetDigest(topic, ByteString.Empty));
+        foreach (Topic topic in _next.Topics)
+        {
+            update.SetDigest(topic, topic.Digest);
+        }
+        _digestsOfNode = null;
         (_inFlight, _next, _sentAt, _sequence) = (_next, _inFlight, now, update.Parts[^1].Sequence);
         return update.Parts;
     }
@@ -171,20 +195,30 @@ internal sealed class Watcher(string nodeId, Subscriptions subscriptions, TableS
 
     private static void Collect(Topic topic, long sent, UpdateParts update, HashSet<string> removed)
     {
+        List<Topic.Row> ofBlock = [];
         foreach (Topic.Row row in topic.After(sent))
         {
+            if (ofBlock.Count > 0 && ofBlock[0].Block != row.Block)
+            {
+                update.Put(topic, ofBlock);
+                ofBlock.Clear();
+            }
             if (row.Entry is not null)
             {
                 // A network that lost all its entries and got new ones has a new topic with the same keys.
                 removed.Remove(row.Key);
-                update.Put(row);
+                ofBlock.Add(row);
             }
             else if (row.Added <= sent)
             {
                 removed.Add(row.Key);
             }
         }
+        update.Put(topic, ofBlock);
     }
+
+    private long? FindKeptPosition(Topic topic) =>
+        _digestsOfNode is not null && _digestsOfNode.TryGetValue(topic.Name, out ByteString? digest) ? topic.PositionOf(digest) : null;
 
     private void Unsubscribe(Topic topic)
     {

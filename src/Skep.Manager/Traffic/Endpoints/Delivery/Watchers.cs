@@ -25,6 +25,9 @@ internal sealed class Watchers(EndpointTable table, ulong epoch)
 
     public EndpointTable Table => table;
 
+    /// <summary>Until then, the nodes of the previous leader may still come with the digest of an earlier state.</summary>
+    public TimeSpan KeepsRemovalsUntil { get; init; }
+
     public int Count => _byNode.Count;
 
     /// <summary>The nodes that lagged at the last <see cref="Sweep"/>. The set is replaced, never changed.</summary>
@@ -128,7 +131,7 @@ internal sealed class Watchers(EndpointTable table, ulong epoch)
         _slots.Expire(now);
         IReadOnlySet<string> before = Lagging;
         Lagging = _byNode.Values.Where(w => w.IsLagging(now)).Select(static w => w.NodeId).ToHashSet(StringComparer.Ordinal);
-        foreach (Topic topic in _withRemovals)
+        foreach (Topic topic in now < KeepsRemovalsUntil ? [] : _withRemovals)
         {
             topic.Compact(_subscriptions.Of(topic).Where(w => !w.IsLagging(now)).Min(w => w.PositionIn(topic)) ?? topic.Position);
         }

@@ -163,7 +163,8 @@ internal sealed class EndpointTable
         {
             if (_nodes.TryGetValue(task.NodeId, out (bool IsDown, NodeDescription? Description) node))
             {
-                bool isServing = task.Observed() == TaskState.Running && task.IsWanted() && !node.IsDown && !_withdrawn.Contains(id);
+                bool isServing = task.Observed() == TaskState.Running && task.IsWanted() && !node.IsDown && !_withdrawn.Contains(id)
+                    && !task.IsStoppingWithMachine();
                 next = new(task, node.IsDown, isServing) { Hostname = TaskHostnames.Of(task, node.Description) };
             }
             _tasks[id] = (task, next);

@@ -1,3 +1,5 @@
+using Google.Protobuf;
+using Skep.Api;
 using Skep.V1;
 
 namespace Skep.Manager.Endpoints.Table;
@@ -6,11 +8,21 @@ namespace Skep.Manager.Endpoints.Table;
 /// Entries that nodes subscribe to as a whole, in the order of their last change. All subscribers share that order, and each keeps only its
 /// position in it, so a slow subscriber needs no queue.
 /// </summary>
-internal sealed class Topic
+/// <param name="name">See <see cref="EndpointTopics"/>.</param>
+internal sealed class Topic(string name)
 {
+    // The rows are compressed in fixed ranges of positions, so that subscribers at different positions share the result.
+    private const int PositionsPerBlock = 64;
+
+    private readonly TopicDigests _digests = new();
+    private readonly Dictionary<long, ByteString?> _blocks = [];
     private readonly Dictionary<string, LinkedListNode<Row>> _byKey = new(StringComparer.Ordinal);
     private readonly LinkedList<Row> _rows = [];
     private readonly Queue<Row> _removals = new();
+
+    public string Name => name;
+
+    public ByteString Digest => _digests.Current;
 
     /// <summary>The position of the latest change. Changes are numbered from 1.</summary>
     public long Position { get; private set; }
@@ -37,10 +49,15 @@ internal sealed class Topic
         if (old is not null)
         {
             _rows.Remove(old);
+            _blocks.Remove(old.Value.Block);
         }
         Position++;
         Count += (entry is null ? 0 : 1) - (old?.Value.Entry is null ? 0 : 1);
-        var row = new Row(key, entry, entry?.CalculateSize() ?? 0, old?.Value.Added ?? Position, Position);
+        byte[] encoded = entry?.ToByteArray() ?? [];
+        UInt128 hash = entry is null ? 0 : TopicDigests.HashOf(encoded);
+        var row = new Row(key, entry, encoded.Length, hash, old?.Value.Added ?? Position, Position);
+        _digests.Replace(old?.Value.Hash ?? 0, hash);
+        _blocks.Remove(row.Block);
         _byKey[key] = _rows.AddLast(row);
         if (entry is null)
         {
@@ -58,6 +75,28 @@ internal sealed class Topic
         }
     }
 
+    /// <summary>The position from which a node with this digest can continue; null if it needs the whole topic.</summary>
+    public long? PositionOf(ByteString digest)
+    {
+        long? position = Position - _digests.ChangesSince(digest);
+        return position >= OldestPosition ? position : null;
+    }
+
+    /// <summary>The compressed entries of a row's <see cref="Row.Block"/>; null if they are sent as they are.</summary>
+    public ByteString? BlockOf(Row row)
+    {
+        // The size of a compressed block would tell the author of one route about the password hashes in another.
+        if (name == EndpointTopics.Routes)
+        {
+            return null;
+        }
+        if (!_blocks.TryGetValue(row.Block, out ByteString? block))
+        {
+            _blocks[row.Block] = block = EndpointBlocks.TryEncode(RowsAround(row).Select(static r => r.Entry).OfType<EndpointEntry>());
+        }
+        return block;
+    }
+
     /// <summary>Discards the removals up to a position.</summary>
     public void Compact(long position)
     {
@@ -73,8 +112,24 @@ internal sealed class Topic
         }
     }
 
+    private IEnumerable<Row> RowsAround(Row row)
+    {
+        LinkedListNode<Row> first = _byKey[row.Key];
+        while (first.Previous is { } previous && previous.Value.Block == row.Block)
+        {
+            first = previous;
+        }
+        for (LinkedListNode<Row>? node = first; node is not null && node.Value.Block == row.Block; node = node.Next)
+        {
+            yield return node.Value;
+        }
+    }
+
     /// <param name="Entry">Null if it was removed. All subscribers share it, so it never changes.</param>
     /// <param name="Added">The position at which the key first appeared.</param>
     /// <param name="Changed">The position of its last change.</param>
-    internal sealed record Row(string Key, EndpointEntry? Entry, int SizeBytes, long Added, long Changed);
+    internal sealed record Row(string Key, EndpointEntry? Entry, int SizeBytes, UInt128 Hash, long Added, long Changed)
+    {
+        public long Block => Changed / PositionsPerBlock;
+    }
 }

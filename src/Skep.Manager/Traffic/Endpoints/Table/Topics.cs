@@ -1,3 +1,4 @@
+using Skep.Api;
 using Skep.V1;
 
 namespace Skep.Manager.Endpoints.Table;
@@ -9,16 +10,16 @@ internal sealed class Topics
     private readonly Dictionary<string, Topic> _routedOnNode = new(StringComparer.Ordinal);
 
     /// <summary>The nodes with a data path.</summary>
-    public Topic Nodes { get; } = new();
+    public Topic Nodes { get; } = new(EndpointTopics.Nodes);
 
     /// <summary>The settings for the encryption of traffic, if there are any.</summary>
-    public Topic Encryption { get; } = new();
+    public Topic Encryption { get; } = new(EndpointTopics.Encryption);
 
     /// <summary>The published ports, and the nodes that serve them.</summary>
-    public Topic Ports { get; } = new();
+    public Topic Ports { get; } = new(EndpointTopics.Ports);
 
     /// <summary>The HTTP routes, and the tasks of their services.</summary>
-    public Topic Routes { get; } = new();
+    public Topic Routes { get; } = new(EndpointTopics.Routes);
 
     /// <summary>The topics that have changed since the reader last cleared this set.</summary>
     public HashSet<Topic> Changed { get; } = [];
@@ -41,7 +42,7 @@ internal sealed class Topics
     }
 
     /// <summary>Adds, replaces or removes an entry of a network.</summary>
-    public void Set(string networkId, string key, EndpointEntry? entry) => Set(_networks, networkId, key, entry);
+    public void Set(string networkId, string key, EndpointEntry? entry) => Set(_networks, networkId, name: networkId, key, entry);
 
     /// <summary>Adds, replaces or removes the entry of a routed task, for the routers and for its node.</summary>
     /// <returns>Whether the node has got its first such task, or lost its last.</returns>
@@ -49,13 +50,13 @@ internal sealed class Topics
     {
         Topic? before = RoutedOn(nodeId);
         Set(Routes, key, entry);
-        Set(_routedOnNode, nodeId, key, entry);
+        Set(_routedOnNode, nodeId, EndpointTopics.Routes, key, entry);
         return RoutedOn(nodeId) != before;
     }
 
-    private void Set(Dictionary<string, Topic> topics, string id, string key, EndpointEntry? entry)
+    private void Set(Dictionary<string, Topic> topics, string id, string name, string key, EndpointEntry? entry)
     {
-        Topic topic = topics.GetValueOrDefault(id) ?? (topics[id] = new());
+        Topic topic = topics.GetValueOrDefault(id) ?? (topics[id] = new(name));
         Set(topic, key, entry);
         if (topic.Count == 0)
         {

@@ -46,6 +46,8 @@ internal sealed class CertificateKeeper(OrderContext context) : StoreWorker
     public override void Load(IStoreLists view) =>
         (_loadedAt, _plannedAt, _due, _renewalCheckAt) = (Now, DateTimeOffset.MinValue, DateTimeOffset.MinValue, Now + FirstRenewalCheck);
 
+    public override bool Concerns(StoreChange change) => change.Object is Secret or Service or Resource;
+
     public override void Observe(StoreCommit commit)
     {
         if (commit.Changes.Any(static c => SiteCertificateView.MayChange(c) || (c.Object is Resource r && StoredCertificates.IsOrder(r))))

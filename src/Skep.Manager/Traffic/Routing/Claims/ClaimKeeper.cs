@@ -25,6 +25,8 @@ internal sealed class ClaimKeeper(ClusterStore store) : StoreWorker
         _mayListRemovedNodes = _index.Settings.RouterNodeIds.Count > 0;
     }
 
+    public override bool Concerns(StoreChange change) => change.Object is SwarmTask or Node or Service or Network or Resource;
+
     public override void Observe(StoreCommit commit)
     {
         foreach (StoreChange change in commit.Changes)

@@ -28,6 +28,8 @@ internal sealed partial class RouteMonitor(Func<RouteFacts> facts, TimeProvider 
 
     public override void Load(IStoreLists view) => (_known, _count, _due) = ([], 0, time.GetUtcNow() + Delay);
 
+    public override bool Concerns(StoreChange change) => change.Object is Node or Service or Resource;
+
     public override void Observe(StoreCommit commit)
     {
         if (_due > time.GetUtcNow() + Delay

@@ -126,6 +126,7 @@ public sealed partial class RouterHub(
     protected override async Task RunAsync(CancellationToken ct)
     {
         using StoreSubscription subscription = store.Subscribe();
+        subscription.Filter = static change => change.Object is Node or Secret or Service or Resource;
         using var sweeps = new PeriodicTimer(SweepInterval, Time);
         var run = new Run(subscription, Now);
         Volatile.Write(ref _run, run);

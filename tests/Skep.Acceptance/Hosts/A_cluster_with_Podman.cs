@@ -69,8 +69,11 @@ public sealed class A_cluster_with_Podman
         (string Flag, string Error)[] unsafeOnPodman =
         [
             ("--mount=type=bind,source=/run/missing,target=/data,readonly", "does not exist: /run/missing"),
-            ("--mount=type=tmpfs,\"target=/a,type=bind,source=/run\"", "Podman does not support commas"),
-            ("--log-opt=path=/run/written", "Podman would write to that file"),
+            ("--mount=type=tmpfs,\"target=/a,type=bind,source=/run\"", "comma in a mount's path.*Podman"),
+            ("--log-opt=path=/run/written", "log option path.*Podman"),
+
+            // The scheduler lets this spelling pass, and the node rejects it.
+            ("--log-opt=PATH=/run/written", "Podman would write to that file"),
         ];
         foreach ((int number, (string flag, string error)) in unsafeOnPodman.Index())
         {

@@ -51,6 +51,17 @@ public sealed class Nodes_that_return_together
         Assert.False(new ReturningNodes([Away("a"), Away("b")]).Delay(Back(Away("a")), areTasksPending: false, Now));
 
     [Fact]
+    public void Stop_waiting_when_the_next_one_returns_after_the_last_pending_task_has_gone()
+    {
+        var returning = new ReturningNodes([Away("a"), Away("b")]);
+        returning.Delay(Back(Away("a")), areTasksPending: true, Now);
+
+        returning.Delay(Back(Away("b")), areTasksPending: false, Now);
+
+        Assert.Equal("a", Assert.Single(returning.TakeDue(Now)).Object.Id);
+    }
+
+    [Fact]
     public void Get_no_tasks_if_they_leave_again_while_they_wait()
     {
         var returning = new ReturningNodes([Away("a"), Away("b")]);

@@ -47,8 +47,14 @@ internal sealed class ReturningNodes
         }
         if (!_delayed.ContainsKey(node.Id))
         {
-            if (!areTasksPending || AbsenceOf(change.Old as Node) is not { } absence)
+            if (AbsenceOf(change.Old as Node) is not { } absence)
             {
+                return false;
+            }
+            if (!areTasksPending)
+            {
+                // The nodes that were delayed for this one have nothing left to wait for.
+                _until = now;
                 return false;
             }
 

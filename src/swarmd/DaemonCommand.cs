@@ -130,8 +130,14 @@ internal static class DaemonCommand
         {
             return Fail(e.Message);
         }
-        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        catch (OperationCanceledException)
         {
+            // A web server that is starting has its own handler, which may get the stop signal first.
+            await Task.Delay(TimeSpan.FromSeconds(1), ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!ct.IsCancellationRequested)
+            {
+                throw;
+            }
             return 0;
         }
     }

@@ -148,6 +148,7 @@ public sealed unsafe class TapPort : IPort
     private void Configure()
     {
         using var socket = new KernelSocket(KernelSocket.Internet);
+        Udev.WaitFor(NetDevice.Index(socket.Descriptor, Name));
         NetDevice.SetMac(socket.Descriptor, Name, Mac);
         NetDevice.BringUp(socket.Descriptor, Name);
     }

@@ -29,6 +29,9 @@ public sealed class WriteTransaction : IStoreView
         _now = Timestamp.FromDateTimeOffset(now);
     }
 
+    /// <summary>The time that its objects get as that of their creation or update.</summary>
+    public DateTimeOffset Now => _now.ToDateTimeOffset();
+
     /// <summary>How many changes have been made.</summary>
     public int ChangeCount => _actions.Count;
 

@@ -45,6 +45,23 @@ public sealed class A_node_that_shuts_down
     }
 
     [Fact]
+    public void Does_not_change_whose_volume_stays_in_use_when_the_service_is_scaled_down()
+    {
+        _manager.Create(static s =>
+        {
+            s.Replicated = new() { Replicas = 3 };
+            s.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Volume, Source = "shard-{{.Task.Slot}}", Target = "/data" });
+        });
+        _manager.RunUntilRunning(3);
+        ShutDown(_manager.Running().Single(static task => task.Slot == 2).NodeId);
+
+        _manager.Update(static s => s.Replicated.Replicas = 2);
+        _manager.Run(1);
+
+        Assert.Equal([1UL, 2UL], _manager.Wanted().Select(static task => task.Slot).Order());
+    }
+
+    [Fact]
     public void Gets_its_task_of_a_global_service_back_after_the_boot()
     {
         _manager.Create(static s => s.Global = new());

@@ -321,6 +321,20 @@ public sealed class UpdateTests
     }
 
     [Fact]
+    public void The_next_leader_monitors_the_task_that_was_created_together_with_the_update()
+    {
+        _manager.Time.AutoAdvanceAmount = TimeSpan.FromTicks(1);
+        _manager.FateOf = t => t.Spec.Container.Image == "bad" ? Fate.FailsAfter(20) : Fate.Runs;
+        Create(1, u => u.Monitor = LittleManager.Seconds(30));
+        _manager.Update(LittleManager.Image("bad"));
+        _manager.Run(10);
+
+        _manager.StartManager();
+
+        RunUntilState(State.Paused);
+    }
+
+    [Fact]
     public void A_failure_before_a_change_of_leader_still_counts()
     {
         _manager.FateOf = t => t.Spec.Container.Image == "bad" && t.Slot <= 2 ? Fate.FailsAfter(0.5) : Fate.Runs;

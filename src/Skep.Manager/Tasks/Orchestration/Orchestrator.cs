@@ -185,7 +185,8 @@ internal sealed class Orchestrator(ClusterStore store, TimeProvider time, Func<s
 
     private void Write(WriteTransaction tx, PlanStep step)
     {
-        DateTimeOffset now = time.GetUtcNow();
+        // The next leader recognizes the tasks of an update by their not being older than it.
+        DateTimeOffset now = tx.Now;
         PlanWriter.Write(tx, step, now);
         foreach (SwarmTask task in (step as TaskStep)?.Create ?? [])
         {

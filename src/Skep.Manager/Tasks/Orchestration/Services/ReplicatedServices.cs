@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration.Updates;
+using Skep.Scheduling;
 using Skep.Specs.Labels;
 using Skep.V1;
 
@@ -62,7 +63,8 @@ internal static class ReplicatedServices
     public static List<Slot> InOrderOfKeeping(ServicePlan plan, IEnumerable<Slot> slots)
     {
         // After a stop, a service starts with its first slots, so those must have the latest data.
-        if (SkepLabels.Of(plan.Service).HasReplicatedVolumes)
+        bool hasVolumePerSlot = LocalVolumes.CanTie(plan.Service) && LocalVolumes.OfSlot(LocalVolumes.NextTask(plan.Service, 1)).Count > 0;
+        if (SkepLabels.Of(plan.Service).HasReplicatedVolumes || hasVolumePerSlot)
         {
             return [.. slots.OrderBy(static slot => slot.Key.Slot)];
         }

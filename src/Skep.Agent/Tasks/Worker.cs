@@ -31,7 +31,7 @@ internal sealed class Worker : IAsyncDisposable
     private readonly ConcurrentDictionary<string, TaskManager> _managers = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, SwarmTask> _removing = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, byte> _startedWithoutLeader = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<Task, byte> _background = new();
+    private readonly BackgroundWork _background;
     private readonly CancellationTokenSource _stopping = new();
     private Task? _removingOrphans;
 
@@ -47,6 +47,7 @@ internal sealed class Worker : IAsyncDisposable
     {
         (_store, _executor, _reports, Displays, _node, _time, _logger) = (store, executor, reports, displays, node, time, logger);
         _endpoints = endpoints;
+        _background = new(logger, _stopping.Token);
         endpoints.Noted += OnPortProblem;
     }
 
@@ -93,10 +94,10 @@ internal sealed class Worker : IAsyncDisposable
 
         TaskEndpoint[] running =
             [.. Managers.Where(static m => m.Current.Status.State == TaskState.Running).Select(static m => m.Endpoint!)];
-        Run(() => _endpoints.StartAsync(running, _stopping.Token));
+        _background.Run(() => _endpoints.StartAsync(running, _stopping.Token));
         var known = _store.Tasks.Select(t => t.Id).ToHashSet(StringComparer.Ordinal);
         Displays.RemoveUnknown(known);
-        _removingOrphans = Begin(() => RemoveOrphansAsync(known));
+        _removingOrphans = _background.RunAsync(() => RemoveOrphansAsync(known));
     }
 
     /// <summary>
@@ -195,7 +196,7 @@ internal sealed class Worker : IAsyncDisposable
         IsShuttingDown = true;
         foreach (TaskManager manager in Managers.Where(static m => TaskManager.HasStarted(m.Current)))
         {
-            Run(() => StoreLatestAsync(manager));
+            _background.Run(() => StoreLatestAsync(manager));
         }
 
         // The task may have stored a later status meanwhile, which must stay the last.
@@ -211,7 +212,7 @@ internal sealed class Worker : IAsyncDisposable
     }
 
     /// <summary>Waits for the removals that have begun, except that of orphans: an unavailable engine may never list them.</summary>
-    public Task UntilRemovedAsync() => Task.WhenAll(_background.Keys.Where(task => task != _removingOrphans));
+    public Task UntilRemovedAsync() => Task.WhenAll(_background.Running.Where(task => task != _removingOrphans));
 
     public async ValueTask DisposeAsync()
     {
@@ -220,7 +221,7 @@ internal sealed class Worker : IAsyncDisposable
         await Task.WhenAll(_managers.Values.Select(m => m.CloseAsync()));
         _endpoints.Noted -= OnPortProblem;
         await _endpoints.StopAsync();
-        await Task.WhenAll(_background.Keys);
+        await Task.WhenAll(_background.Running);
         _stopping.Dispose();
     }
 
@@ -262,7 +263,7 @@ internal sealed class Worker : IAsyncDisposable
         if (status.State != before)
         {
             Task stored = _store.PutStatusAsync(task.Id, status, CancellationToken.None).AsTask();
-            Run(() => stored);
+            _background.Run(() => stored);
         }
 
         ImageVolumeWatch? imageVolumes = controller is IImageVolumeController container && Volumes is not null && task.ServiceId.Length > 0
@@ -344,7 +345,7 @@ internal sealed class Worker : IAsyncDisposable
         _managers.TryRemove(id, out _);
         _startedWithoutLeader.TryRemove(id, out _);
         _reports.Forget(id);
-        Run(async () =>
+        _background.Run(async () =>
         {
             await manager.RemoveAsync(_stopping.Token);
             _removing.TryRemove(id, out _);
@@ -377,7 +378,7 @@ internal sealed class Worker : IAsyncDisposable
         {
             // Begins before the report, after which the managers may give the task's addresses to another task.
             Task release = manager.ReleaseNetworksAsync(_stopping.Token);
-            Run(() => release);
+            _background.Run(() => release);
         }
 
         _reports.Put(id, status, IsInterim(status, manager.Current));
@@ -399,7 +400,7 @@ internal sealed class Worker : IAsyncDisposable
 
     private void OnPortProblem(string taskId, string problem) => _ = NoteAsync(taskId, manager => manager.NotePortProblemAsync(problem));
 
-    private Task NoteAsync(string taskId, Func<TaskManager, ValueTask> note) => Begin(() =>
+    private Task NoteAsync(string taskId, Func<TaskManager, ValueTask> note) => _background.RunAsync(() =>
     {
         // A task's manager starts before it is in the dictionary.
         lock (_takingOn)
@@ -430,29 +431,5 @@ internal sealed class Worker : IAsyncDisposable
                 await Task.Delay(OrphanRetry, _time, _stopping.Token);
             }
         }
-    }
-
-    private void Run(Func<Task> work) => _ = Begin(work);
-
-    private Task Begin(Func<Task> work)
-    {
-        var task = Task.Run(async () =>
-        {
-            try
-            {
-                await work();
-            }
-            catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-            {
-                // The node is stopping; the rest is done after its next start.
-            }
-            catch (Exception e)
-            {
-                TaskLog.BackgroundFailed(_logger, e.Message);
-            }
-        });
-        _background[task] = 0;
-        _ = task.ContinueWith(done => _background.TryRemove(done, out _), TaskScheduler.Default);
-        return task;
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Threading.Channels;
+using Microsoft.Extensions.Logging.Abstractions;
 using Skep.Api;
 using Skep.Networking.Encryption;
 using Skep.Networking.Kernel;
@@ -51,6 +52,10 @@ public sealed partial class NodeNetwork
     });
 
     private EncryptionPhase Phase => _settings?.Phase ?? EncryptionPhase.Off;
+
+    /// <summary>Whether the settings in an agent's directory send the tunnels through WireGuard.</summary>
+    public static bool HasSavedEncryption(string directory, string nodeId) =>
+        new EncryptionFiles(directory, nodeId, NullLogger.Instance).LoadSettings()?.Phase >= EncryptionPhase.Send;
 
     /// <summary>Finds out whether a node with a data path can encrypt, and creates its key. Calls must not overlap.</summary>
     public async Task ProbeEncryptionAsync()

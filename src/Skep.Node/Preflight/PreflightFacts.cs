@@ -77,7 +77,10 @@ internal sealed class PreflightFacts
         ];
         if (path is { IsIPv6: false })
         {
-            ports.Add(IsEncrypting
+            // After a boot, the checks run before the link exists.
+            bool willEncrypt = State.Member is { } member
+                && Networking.NodeNetwork.HasSavedEncryption(Path.Combine(Options.StateDirectory, "worker"), member.NodeId);
+            ports.Add(IsEncrypting || willEncrypt
                 ? new("--wireguard-port", Options.WireGuardPort, "udp", [path.Uplink])
                 : new("--data-path-port", path.Port, "udp", [path.Uplink]));
         }

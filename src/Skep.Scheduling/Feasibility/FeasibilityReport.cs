@@ -44,7 +44,7 @@ public static class FeasibilityReport
         FeasibilityFilters.Labels => $"Upgrade a Skep node, add one, or remove the label {task.Label?.Name}.",
         FeasibilityFilters.HostOptions => task.HostOptions!.Remedy(node),
         FeasibilityFilters.ClusterImage => "Upgrade a Skep node, add one, or use an image from a registry.",
-        FeasibilityFilters.Podman => $"Run the service on nodes with Docker, or remove its {task.DockerOption}.",
+        FeasibilityFilters.Podman => $"Run the service on nodes with Docker, or remove the {task.DockerOption}.",
         _ => "",
     };
 

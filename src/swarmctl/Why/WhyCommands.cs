@@ -112,7 +112,9 @@ internal static class WhyCommands
             bool said = reason.Filters is [var only] && reason.Summary.EndsWith(only.Summary, StringComparison.Ordinal);
             foreach (FilterExplanation filter in said ? [] : reason.Filters.AsEnumerable())
             {
-                s.Output.WriteLine($"{indent}    {filter.Nodes} node{(filter.Nodes == 1 ? "" : "s")}: {filter.Summary}");
+                string nodes = filter.Nodes == 1 ? "1 node" : $"{filter.Nodes} nodes";
+                string line = filter.Summary.StartsWith(nodes, StringComparison.Ordinal) ? filter.Summary : $"{nodes}: {filter.Summary}";
+                s.Output.WriteLine($"{indent}    {line}");
                 WriteFix(s, filter.Mend, indent + "    ");
             }
             if (reason.EngineMessage.Length > 0 && !reason.Summary.Contains(reason.EngineMessage, StringComparison.Ordinal))

@@ -101,6 +101,7 @@ public sealed class A_stock_server(ServerOnLan server, Packages packages) : ICla
         await UntilRunsAsync("web", "db", "process");
         await server.UntilAsync("^started stopped started started stopped started\n", () => Vm.RunAsync(Logs));
         await ServesAsync();
+        Assert.DoesNotMatch("ufw blocks", await Vm.RunAsync("journalctl --boot -u swarmd"));
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class ServerOnLan : IAsyncLifetime
                 last = await read();
                 return Regex.IsMatch(last, pattern);
             },
-            async () => $"{last}\n{await Vm.RunAsync("journalctl -u swarmd -u dataplane -n 60 -o cat")}",
+            async () => $"{last}\n{await Vm.RunAsync("journalctl -u swarmd -u dataplane -n 60 -o cat; ip address")}",
             Timeout);
     }
 

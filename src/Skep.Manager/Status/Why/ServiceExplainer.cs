@@ -286,7 +286,8 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
                 return new()
                 {
                     Kind = update.State == State.Updating ? Kind.Updating : Kind.RollingBack,
-                    Summary = $"{update.Message}: {done} of {cluster.CountOf(service).DesiredTasks} tasks run the new spec",
+                    Summary = $"{update.Message}: {done} of {cluster.CountOf(service).DesiredTasks} tasks run the "
+                        + (update.State == State.Updating ? "new spec" : "previous spec"),
                     Since = update.StartedAt,
                 };
             default:

@@ -27,7 +27,7 @@ internal static class ShortageExplainer
         FeasibilityFilters filter = byFilter
             .OrderByDescending(static g => (g.Key & FeasibilityFilters.Usage) != 0)
             .ThenBy(static g => g.Key == FeasibilityFilters.Ready)
-            .ThenByDescending(static g => (g.Key & FeasibilityFilters.Networks) != 0)
+            .ThenByDescending(static g => (g.Key & (FeasibilityFilters.Networks | FeasibilityFilters.Podman)) != 0)
             .ThenByDescending(static g => g.Count())
             .First().Key;
         List<NodeState> refusing = [.. byFilter[filter]];

@@ -6,6 +6,7 @@ using Skep.Store.Tables;
 using Skep.Store.Transactions;
 using Skep.Store.Watching;
 using Extension = Docker.Swarmkit.V1.Extension;
+using Version = Docker.Swarmkit.V1.Version;
 
 namespace Skep.Store;
 
@@ -157,24 +158,26 @@ public sealed partial class ClusterStore : IDisposable
     internal Func<Snapshot> Capture()
     {
         IStoreLists all = CaptureLists();
-        return () => new Snapshot
-        {
-            Membership = new(),
-            Store = new StoreSnapshot
-            {
-                Nodes = { all.List<Node>() },
-                Services = { all.List<Service>() },
-                Networks = { all.List<Network>() },
-                Tasks = { all.List<SwarmTask>() },
-                Clusters = { all.List<Cluster>() },
-                Secrets = { all.List<Secret>() },
-                Resources = { all.List<Resource>() },
-                Extensions = { all.List<Extension>() },
-                Configs = { all.List<Config>() },
-                Volumes = { all.List<Volume>() },
-            },
-        };
+        return () => SnapshotOf(all);
     }
+
+    internal static Snapshot SnapshotOf(IStoreLists all) => new()
+    {
+        Membership = new(),
+        Store = new StoreSnapshot
+        {
+            Nodes = { all.List<Node>() },
+            Services = { all.List<Service>() },
+            Networks = { all.List<Network>() },
+            Tasks = { all.List<SwarmTask>() },
+            Clusters = { all.List<Cluster>() },
+            Secrets = { all.List<Secret>() },
+            Resources = { all.List<Resource>() },
+            Extensions = { all.List<Extension>() },
+            Configs = { all.List<Config>() },
+            Volumes = { all.List<Volume>() },
+        },
+    };
 
     /// <summary>Replaces the whole state. Every subscription ends as if it had lagged.</summary>
     public void Restore(ulong index, Snapshot snapshot) => Restore(index, ObjectsOf(snapshot), StoreFormat.Original);
@@ -200,11 +203,7 @@ public sealed partial class ClusterStore : IDisposable
             }
             foreach (IStoreObject o in objects)
             {
-                if (o is SwarmTask task)
-                {
-                    TaskSharing.Share(task, _tables);
-                }
-                _tables[StoreActions.KindOf(o)].Put(o);
+                _tables[StoreActions.KindOf(o)].Put(o is SwarmTask task ? TaskSharing.Share(task, _tables) : o);
                 membership.Note(o, isRemoved: false);
             }
             _format = format;
@@ -230,6 +229,7 @@ public sealed partial class ClusterStore : IDisposable
     private void Apply(ulong index, List<StoreRecord> records, int format, long sizeBytes, bool isDecoded)
     {
         var changes = new StoreChange[records.Count];
+        var version = new Version { Index = index };
         _gate.EnterWriteLock();
         try
         {
@@ -239,9 +239,10 @@ public sealed partial class ClusterStore : IDisposable
                 if (isDecoded && o is SwarmTask task)
                 {
                     records[i].Complete(TaskBase.In(_tables, task));
-                    TaskSharing.Share(task, _tables);
+                    TaskSharing.ShareWithNeighbor(task, i == 0 ? null : records[i - 1].Action.Task);
+                    o = TaskSharing.Share(task, _tables);
                 }
-                changes[i] = Apply(index, _tables[kind], records[i].Action.Action, o);
+                changes[i] = Apply(version, _tables[kind], records[i].Action.Action, o);
                 _membership.Note(o, changes[i].Kind == StoreChangeKind.Remove);
             }
             Volatile.Write(ref _version, index);
@@ -254,14 +255,14 @@ public sealed partial class ClusterStore : IDisposable
         }
     }
 
-    private static StoreChange Apply(ulong index, ITable table, StoreActionKind action, IStoreObject o)
+    private static StoreChange Apply(Version version, ITable table, StoreActionKind action, IStoreObject o)
     {
         if (action == StoreActionKind.StoreActionRemove)
         {
             return new(StoreChangeKind.Remove, table.Remove(o.Id) ?? o, null);
         }
         o.Meta ??= new();
-        o.Meta.Version = new() { Index = index };
+        o.Meta.Version = version;
         IStoreObject? old = table.Put(o);
         return new(old is null ? StoreChangeKind.Create : StoreChangeKind.Update, o, old);
     }

@@ -18,7 +18,8 @@ internal sealed class StoreStateMachine(ClusterStore store) : IStateMachine
         {
             if (format >= StoreFormat.Compact)
             {
-                CompactSnapshot.Write(ClusterStore.ObjectsOf(captured()), format, output, ct);
+                output.Write(StoreFormat.HeaderOf(format));
+                CompactSnapshot.Write(ClusterStore.ObjectsOf(captured()), output, ct);
             }
             else
             {

@@ -9,7 +9,8 @@ namespace Skep.Store.Tables;
 internal static class TaskSharing
 {
     /// <summary>Replaces parts of a decoded task by equal ones that the store has already. Call it before the task is stored.</summary>
-    public static void Share(SwarmTask task, StoreTables tables)
+    /// <returns>The task to store, which equals the given one.</returns>
+    public static SwarmTask Share(SwarmTask task, StoreTables tables)
     {
         task.NodeId = tables.Get<Node>(task.NodeId)?.Id ?? task.NodeId;
         task.Status?.AppliedBy = tables.Get<Node>(task.Status.AppliedBy)?.Id ?? task.Status.AppliedBy;
@@ -25,8 +26,10 @@ internal static class TaskSharing
             task.SpecVersion = Shared(task.SpecVersion, old.SpecVersion);
             task.ServiceAnnotations = Shared(task.ServiceAnnotations, old.ServiceAnnotations);
             task.Endpoint = Shared(task.Endpoint, old.Endpoint);
+            task.Meta?.CreatedAt = Shared(task.Meta.CreatedAt, old.Meta.CreatedAt);
+            return WithListsOf(old, task);
         }
-        else if (tables.Get<Service>(task.ServiceId) is { } service)
+        if (tables.Get<Service>(task.ServiceId) is { } service)
         {
             task.ServiceId = service.Id;
             task.Spec = Shared(task.Spec, service.Spec?.Task);
@@ -34,6 +37,28 @@ internal static class TaskSharing
             task.ServiceAnnotations = Shared(task.ServiceAnnotations, service.Spec?.Annotations);
             task.Endpoint = Shared(task.Endpoint, service.Endpoint);
         }
+        return task;
+    }
+
+    /// <summary>The tasks of one transaction mostly have the same times and message.</summary>
+    public static void ShareWithNeighbor(SwarmTask task, SwarmTask? previous)
+    {
+        if (task is { Meta: { } meta, Status: { } status } && previous is { Meta: not null, Status: not null })
+        {
+            meta.CreatedAt = Shared(meta.CreatedAt, previous.Meta.CreatedAt);
+            meta.UpdatedAt = Shared(meta.UpdatedAt, previous.Meta.UpdatedAt);
+            status.Timestamp = Shared(status.Timestamp, previous.Status.Timestamp);
+            status.AppliedAt = Shared(status.AppliedAt, previous.Status.AppliedAt);
+            status.Message = Shared(status.Message, previous.Status.Message);
+        }
+    }
+
+    // A list cannot be assigned, so the fields that usually change go into a copy of the old task.
+    private static SwarmTask WithListsOf(SwarmTask old, SwarmTask task)
+    {
+        SwarmTask copy = old.SharingCopy();
+        (copy.Meta, copy.Status, copy.NodeId, copy.DesiredState) = (task.Meta, task.Status, task.NodeId, task.DesiredState);
+        return Shared(task, copy);
     }
 
     private static T Shared<T>(T own, T? stored)

@@ -5,6 +5,7 @@ using Google.Protobuf.WellKnownTypes;
 using Skep.Api.Backups;
 using Skep.Store;
 using Skep.Store.Backups;
+using Skep.Store.Format;
 using Skep.V1;
 
 namespace Skep.Manager.Backups;
@@ -80,14 +81,22 @@ internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvi
         {
             (header.Index, Snapshot content) = StoreBackup.Capture(store);
             header.HasCoordination = services.WriteCoordination is not null;
+            header.IsCompact = store.Format >= StoreFormat.Latest;
             using Stream stream = output.AsStream(leaveOpen: true);
             using var file = BackupEncryptingStream.Create(stream, header, secret);
             if (services.WriteCoordination is { } coordination)
             {
                 BackupPieces.Write(file, coordination);
             }
-            StoreBackup.Write(content, file, ct);
-            Google.Protobuf.MessageExtensions.WriteTo(services.Content, file);
+            if (header.IsCompact)
+            {
+                StoreBackup.WriteCompact(content, services.Content, file, ct);
+            }
+            else
+            {
+                StoreBackup.Write(content, file, ct);
+                Google.Protobuf.MessageExtensions.WriteTo(services.Content, file);
+            }
             file.Complete();
             output.Complete();
         }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs.Labels;
@@ -25,19 +26,11 @@ public sealed class ProgressView
         _nodes = snapshot.Nodes.ToDictionary(static node => node.Id);
         ServiceSpec spec = snapshot.Service.Spec;
         (IsJob, IsGlobal) = (spec.IsJob(), spec.IsGlobal());
-        List<SlotProgress> slots =
-        [
-            .. snapshot.Tasks
-                .Where(task => task.DesiredState < TaskState.Remove && snapshot.Service.IsCurrent(task))
-                .GroupBy(task => IsGlobal ? task.NodeId : task.Slot.ToString(CultureInfo.InvariantCulture))
-                .Select(slot => SlotOf(slot.Key, [.. slot.OrderBy(TaskTimes.CreatedAt)]))
-                .OfType<SlotProgress>()
-                .OrderBy(static slot => slot.Name.Length).ThenBy(static slot => slot.Name, StringComparer.Ordinal),
-        ];
+        List<SlotProgress> slots = FindSlots();
         IsStopped = spec.IsStopped();
         Wanted = IsStopped ? 0 : spec.Replicated?.Replicas ?? spec.ReplicatedJob?.TotalCompletions ?? (ulong)slots.Count;
         Slots = MarkEarlyExits(WithoutSurplus(slots));
-        Serving = (ulong)Slots.Count(slot => slot.History.Any(IsServing));
+        Serving = (ulong)Slots.Count(slot => IsServing(slot.Task) || slot.History.Any(IsServing));
     }
 
     public bool IsJob { get; }
@@ -140,9 +133,38 @@ public sealed class ProgressView
 
     private static bool IsWanted(SwarmTask task) => task.DesiredState <= TaskState.Complete;
 
+    // In the order of their names. A leader does this for all tasks of each changed service, so it avoids LINQ's grouping.
+    private List<SlotProgress> FindSlots()
+    {
+        Dictionary<string, List<SwarmTask>> histories = new(_snapshot.Tasks.Count);
+        foreach (SwarmTask task in _snapshot.Tasks)
+        {
+            if (task.DesiredState < TaskState.Remove && _snapshot.Service.IsCurrent(task))
+            {
+                string key = IsGlobal ? task.NodeId : task.Slot.ToString(CultureInfo.InvariantCulture);
+                ref List<SwarmTask>? history = ref CollectionsMarshal.GetValueRefOrAddDefault(histories, key, out _);
+                history ??= new(capacity: 1);
+                history.Add(task);
+            }
+        }
+        List<SlotProgress> slots = new(histories.Count);
+        foreach ((string key, List<SwarmTask> history) in histories)
+        {
+            if (SlotOf(key, history.Count == 1 ? history : [.. history.OrderBy(TaskTimes.CreatedAt)]) is { } slot)
+            {
+                slots.Add(slot);
+            }
+        }
+        return [.. slots.OrderBy(static slot => slot.Name.Length).ThenBy(static slot => slot.Name, StringComparer.Ordinal)];
+    }
+
     // A slot that was added after an exit, such as for a new node, says nothing about it.
     private List<SlotProgress> MarkEarlyExits(List<SlotProgress> slots)
     {
+        if (!slots.Exists(static slot => slot.State == SlotState.Exited))
+        {
+            return slots;
+        }
         DateTimeOffset runningSince = slots.Where(static slot => slot.State == SlotState.Done).SelectMany(static slot => slot.History)
             .Where(task => _snapshot.UpToDate.Contains(task.Id)).Select(TaskTimes.CreatedAt).DefaultIfEmpty(DateTimeOffset.MaxValue).Min();
         return slots.ConvertAll(slot => slot.State == SlotState.Exited && TaskTimes.ReportedAt(slot.Task) >= runningSince
@@ -160,7 +182,7 @@ public sealed class ProgressView
         List<SlotProgress> ended = slots.FindAll(static slot => slot.Condition is SlotState.GivenUp or SlotState.Exited);
         long free = (long)Math.Min(Wanted, int.MaxValue) - (slots.Count - ended.Count);
         HashSet<string> surplus = [.. ended.Skip((int)Math.Max(0, free)).Select(static slot => slot.Name)];
-        return IsGlobal ? slots : slots.FindAll(slot => !surplus.Contains(slot.Name));
+        return IsGlobal || surplus.Count == 0 ? slots : slots.FindAll(slot => !surplus.Contains(slot.Name));
     }
 
     // Null for a slot that the service has no more, after scaling down or because its node is down or does not match any more.

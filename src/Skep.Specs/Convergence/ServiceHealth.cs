@@ -59,6 +59,7 @@ public sealed class ServiceHealth
     {
         IEnumerable<List<SwarmTask>> loops =
             from slot in View.Slots
+            where slot.History.Count >= CrashLoopFailures
             let failures = slot.History.Where(task => HasFailedSince(task, since)).ToList()
             where failures.Count >= CrashLoopFailures && !HasRecovered(slot.Task, failures, now)
             select failures;
@@ -66,8 +67,9 @@ public sealed class ServiceHealth
     }
 
     /// <summary>The tasks of all slots that have failed with the current spec.</summary>
-    public List<SwarmTask> FindFailures(DateTimeOffset since) =>
-        [.. View.Slots.SelectMany(static slot => slot.History).Where(task => HasFailedSince(task, since))];
+    public List<SwarmTask> FindFailures(DateTimeOffset since) => _snapshot.Tasks.Any(ProgressView.IsFailure)
+        ? [.. View.Slots.SelectMany(static slot => slot.History).Where(task => HasFailedSince(task, since))]
+        : [];
 
     private static bool HasRecovered(SwarmTask task, List<SwarmTask> failures, DateTimeOffset now)
     {

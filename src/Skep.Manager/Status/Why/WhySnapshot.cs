@@ -186,5 +186,8 @@ internal sealed class WhySnapshot(
     }
 
     private T Once<T>(Dictionary<string, T> known, string id, Func<IStoreView, string, T> read) =>
-        known.TryGetValue(id, out T? value) ? value : known[id] = store.Read(view => read(view, id));
+        known.TryGetValue(id, out T? value) ? value : known[id] = Read(id, read);
+
+    // A method of its own, so that a cached value allocates no closure.
+    private T Read<T>(string id, Func<IStoreView, string, T> read) => store.Read(view => read(view, id));
 }

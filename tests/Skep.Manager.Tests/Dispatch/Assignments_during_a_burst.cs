@@ -17,14 +17,25 @@ public sealed class Assignments_during_a_burst
     public Assignments_during_a_burst() => _feeds = [.. Enumerable.Range(0, Nodes).Select(i => _router.Open($"n{i}"))];
 
     [Fact]
-    public void Share_messages_and_all_arrive_within_the_longest_delay()
+    public void Share_messages_and_all_arrive_soon_after_its_end()
     {
         Run(seconds: 15, tasksPerSecond: 1_500);
 
-        Assert.Null(_router.WakeDue(_now + AssignmentPacer.MaxDelay));
+        Assert.Null(_router.WakeDue(_now + TimeSpan.FromSeconds(1.5)));
         Deliver();
         Assert.Equal(_assigned, _delivered);
-        Assert.InRange(_messages, 1, _assigned / 3);
+        Assert.InRange(_messages, 1, _assigned / 6);
+    }
+
+    [Fact]
+    public void Arrive_within_the_longest_delay_while_it_lasts()
+    {
+        Run(seconds: 2, tasksPerSecond: 1_500);
+        int early = _messages;
+
+        Run((int)AssignmentPacer.MaxDelay.TotalSeconds, tasksPerSecond: 1_500);
+
+        Assert.Equal(Nodes, _messages - early);
     }
 
     [Fact]

@@ -51,6 +51,41 @@ public sealed class A_burst_of_tasks
     }
 
     [Fact]
+    public void Of_scheduled_global_jobs_is_queued_by_whole_runs()
+    {
+        const int Nodes = 130, Jobs = 25;
+        var manager = new LittleManager(Nodes, 1) { HasScheduler = true };
+        manager.OnQuiet = () => Assert.All(Enumerable.Range(0, Jobs), job => Assert.True(manager.Tasks($"j{job}").Count is 0 or Nodes));
+        for (int job = 0; job < Jobs; job++)
+        {
+            manager.Create(static s => (s.GlobalJob, s.Annotations.Labels["skep.schedule"]) = (new(), "* * * * *"), $"j{job}");
+        }
+        manager.RunUntil(() => Count(manager, static _ => true) > 0, "the runs begin", withinSeconds: 61);
+        Assert.InRange(Count(manager, static _ => true), 1, Window + Nodes);
+
+        manager.RunUntil(() => Count(manager, static s => s == TaskState.Running) == Nodes * Jobs, "all run", withinSeconds: 5);
+    }
+
+    [Theory]
+    [InlineData("n1", Window)]
+    [InlineData("", 0)]
+    public void Gets_a_larger_window_in_a_large_cluster_only_for_tasks_that_have_a_node(string nodeId, int allowed)
+    {
+        var window = new TaskWindow(Window, TaskState.New);
+        for (int node = 0; node < 1_000; node++)
+        {
+            window.Note(new(Store.StoreChangeKind.Create, LittleManager.NewNode($"n{node}"), null), _manager.Now);
+        }
+
+        for (int task = 0; task < Window; task++)
+        {
+            window.Put(new() { Id = $"t{task}", NodeId = nodeId }, _manager.Now);
+        }
+
+        Assert.Equal(allowed, window.BudgetAt(_manager.Now).Allows(10_000));
+    }
+
+    [Fact]
     public void Is_overtaken_by_a_small_service_and_by_a_restart()
     {
         _manager.Create();

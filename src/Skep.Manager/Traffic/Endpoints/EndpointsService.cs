@@ -12,6 +12,9 @@ public sealed class EndpointsService(EndpointHub hub, TimeProvider time) : V1.En
     private const int MaxUpdatesPerSecond = 1_000;
     private const int UnpacedWatchers = 20;
 
+    // An update of this size counts as two. Only a burst of tasks causes many of them.
+    private const int LargeUpdateBytes = 4 * 1024;
+
     // Well below the timeout of a withdrawal, which waits for the next update.
     private const int MaxPauseMs = 2_000;
 
@@ -66,13 +69,15 @@ public sealed class EndpointsService(EndpointHub hub, TimeProvider time) : V1.En
         await firstAck.WaitAsync(Watcher.AckTimeout, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (await watcher.Ready.WaitAsync(ct))
         {
+            long bytes = 0;
             foreach (EndpointUpdate part in hub.Take(watcher))
             {
+                bytes += part.CalculateSize();
                 await updates.WriteAsync(part, ct);
             }
 
             // The pause follows an update, so the first change after a quiet period is sent at once.
-            long pauseMs = (hub.WatcherCount - UnpacedWatchers) * 1000L / MaxUpdatesPerSecond;
+            long pauseMs = (hub.WatcherCount - UnpacedWatchers) * 1000L / MaxUpdatesPerSecond * (bytes < LargeUpdateBytes ? 1 : 2);
             await Task.Delay(TimeSpan.FromMilliseconds(Math.Clamp(pauseMs, 0, MaxPauseMs)), time, ct);
         }
     }

@@ -15,19 +15,22 @@ internal sealed class AssignmentPacer
 
     private const double AverageSeconds = 1.25;
 
-    public static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(3);
+    // When no task was delayed for this part of the delay, the burst is over, and nothing more would join the waiting tasks.
+    private const double QuietShare = 1.0 / 6;
+
+    public static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(9);
 
     // The more nodes share the tasks, the longer it takes until each has several.
-    private static readonly TimeSpan DelayPerNode = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan DelayPerNode = TimeSpan.FromMilliseconds(6);
 
     private readonly Queue<(NodeFeed Feed, TimeSpan Due)> _queue = new();
     private readonly HashSet<NodeFeed> _delayed = [];
     private Dictionary<string, int> _newTasksOfService = [];
     private double _tasksPerSecond;
-    private TimeSpan _now;
+    private TimeSpan _now, _burstEnd;
 
     /// <summary>Null if no feed is delayed.</summary>
-    public TimeSpan? NextDue => _queue.Count == 0 ? null : _queue.Peek().Due;
+    public TimeSpan? NextDue => _queue.Count == 0 ? null : Min(_queue.Peek().Due, _burstEnd);
 
     public void Begin(StoreCommit commit, TimeSpan now)
     {
@@ -50,10 +53,12 @@ internal sealed class AssignmentPacer
         {
             return false;
         }
+        TimeSpan delay = Min(DelayPerNode * nodes, MaxDelay);
+        _burstEnd = _now + (delay * QuietShare);
         bool isFirst = _delayed.Add(feed);
         if (isFirst)
         {
-            _queue.Enqueue((feed, _now + (DelayPerNode * nodes < MaxDelay ? DelayPerNode * nodes : MaxDelay)));
+            _queue.Enqueue((feed, _now + delay));
         }
         return true;
     }
@@ -68,6 +73,8 @@ internal sealed class AssignmentPacer
         _delayed.ExceptWith(due);
         return due;
     }
+
+    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
     // A global service has only one task for each node, which is known before its assignment.
     private static SwarmTask? NewTaskOf(StoreChange change) =>

@@ -11,7 +11,7 @@ namespace Skep.Manager.Orchestration;
 internal sealed class TaskWindow(int minCapacity, TaskState from)
 {
     /// <summary>Each node beyond a small cluster adds room for several tasks, so that they can share its messages.</summary>
-    private const int TasksPerNode = 3, SmallCluster = 500;
+    private const int TasksPerNode = 7, SmallCluster = 500;
 
     /// <summary>How long a task counts, so that a node that sends heartbeats but no reports cannot block the others.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(1);

@@ -93,6 +93,13 @@ internal sealed class ServicePlan
         return admitted;
     }
 
+    /// <summary>Returns whether all missing slots may be filled now, which may exceed the budget. Otherwise it queues all.</summary>
+    public bool AdmitTogether(int missing)
+    {
+        Queued = Budget.Allows(missing) > 0 ? 0 : missing;
+        return Queued == 0;
+    }
+
     public PlannedTask Create(Slot slot, TaskState desired) => Replace(slot, [], desired);
 
     /// <summary>Creates a task in a slot and shuts others down, in one step. The new task waits only for these.</summary>

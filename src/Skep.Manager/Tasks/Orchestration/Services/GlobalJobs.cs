@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Specs.Labels;
 
 namespace Skep.Manager.Orchestration;
 
@@ -11,6 +12,16 @@ internal static class GlobalJobs
         JobTasks.RemoveOtherIterations(plan, iteration);
         Dictionary<SlotKey, Slot> slots = Slot.Group(JobTasks.Of(plan, iteration), static t => SlotKey.OnNode(t.NodeId));
         var eligibility = NodeEligibility.Of(plan);
+
+        // A run with only some of its tasks would seem complete when those are. A job without a schedule is not queued, because its client
+        // would conclude that no node is eligible.
+        bool mayRun = slots.Count > 0 || !SkepLabels.Of(plan.Service).IsScheduled
+            || plan.AdmitTogether(plan.Snapshot.Nodes.Count(node => eligibility.MayStayOn(node) && TakesNew(node)));
+        if (!mayRun)
+        {
+            plan.Memory.Prune(slots);
+            return;
+        }
         foreach (Node node in plan.Snapshot.Nodes.OrderBy(static n => n.Id, StringComparer.Ordinal))
         {
             var key = SlotKey.OnNode(node.Id);
@@ -23,7 +34,7 @@ internal static class GlobalJobs
                 ShutDown(plan, slot);
                 continue;
             }
-            if (NodeEligibility.TakesNew(node) && !TaskFacts.IsUnreachable(node))
+            if (TakesNew(node))
             {
                 if (JobTasks.StateOf(plan, slot) == JobSlotState.Free)
                 {
@@ -45,6 +56,8 @@ internal static class GlobalJobs
         }
         plan.Memory.Prune(slots);
     }
+
+    private static bool TakesNew(Node node) => NodeEligibility.TakesNew(node) && !TaskFacts.IsUnreachable(node);
 
     private static void ShutDown(ServicePlan plan, Slot slot)
     {

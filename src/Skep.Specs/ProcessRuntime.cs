@@ -10,7 +10,9 @@ namespace Skep.Specs;
 public static class ProcessRuntime
 {
     /// <summary>The type of the payload.</summary>
-    public const string TypeUrl = "type.skep.io/skep.v1.ProcessSpec";
+    public const string TypeUrl = "type.skep.io" + TypeName;
+
+    private const string TypeName = "/skep.v1.ProcessSpec";
 
     /// <summary>The process of a spec; null if it has another runtime.</summary>
     public static ProcessSpec? TryUnpack(TaskSpec spec) =>
@@ -23,8 +25,10 @@ public static class ProcessRuntime
     {
         try
         {
-            return spec?.Generic is { Kind: NodeTraits.ProcessRuntime, Payload: { } payload } && payload.TryUnpack(out ProcessSpec process)
-                ? process
+            // Any.TryUnpack would first load the descriptors of all messages.
+            return spec?.Generic is { Kind: NodeTraits.ProcessRuntime, Payload: { } payload }
+                && payload.TypeUrl.EndsWith(TypeName, StringComparison.Ordinal)
+                ? ProcessSpec.Parser.ParseFrom(payload.Value)
                 : null;
         }
         catch (InvalidProtocolBufferException)

@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using System.Reflection;
 using Microsoft.Extensions.Logging;
 using Skep.CommandLine;
+using Skep.Identity.Certificates;
 using Skep.Linux;
 using Skep.Networking.Model;
 using Skep.Node;
@@ -85,6 +86,7 @@ internal static class DaemonCommand
             Console.WriteLine($"swarmd skep {Version}");
             return 0;
         }
+        TrustedChain.WarmUp();
         using var signals = new StopSignals();
         using var collector = new IdleCollector(TimeProvider.System);
         NodeOptions Read() =>

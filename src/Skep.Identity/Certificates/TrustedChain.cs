@@ -27,6 +27,16 @@ public static class TrustedChain
         return policy;
     }
 
+    /// <summary>
+    /// .NET parses the machine's trust store before it builds the first chain, even one that ignores it. This begins that in the
+    /// background; a failure recurs in that build.
+    /// </summary>
+    public static void WarmUp() => _ = Task.Run(static () =>
+    {
+        using var store = new X509Store(StoreName.Root, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
+        return store.Certificates.Count;
+    });
+
     /// <summary>Checks a certificate and returns its issuer.</summary>
     /// <param name="intermediates">Possible certificates between it and the root.</param>
     /// <param name="now">When it must be valid.</param>

@@ -1,14 +1,12 @@
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Microsoft.AspNetCore.Routing;
+using Skep.Api.Calls;
 
 namespace Skep.Node.Services;
 
-/// <summary>Binds each method of a gRPC service's instance as one whose request and response are objects.</summary>
-/// <remarks>
-/// For each pair of message types, a native binary would construct all of the server's generic types at startup, which takes about half
-/// of a manager's time to start. For the same reason, the generic code here has no async methods.
-/// </remarks>
+/// <summary>Binds each method of a gRPC service's instance as an <see cref="UntypedMethod"/>, which halves a manager's start.</summary>
+/// <remarks>For the same reason, the generic code here has no async methods.</remarks>
 internal sealed class UntypedBinder(ServiceMethodProviderContext<GrpcServices> server) : ServiceBinderBase
 {
     private static readonly object[] Metadata = [new HttpMethodMetadata(["POST"])];
@@ -16,33 +14,26 @@ internal sealed class UntypedBinder(ServiceMethodProviderContext<GrpcServices> s
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
         server.AddUnaryMethod(
-            Untyped(method), Metadata, (_, request, context) => AwaitAsync(handler!((TRequest)request, context), ResultOf<TResponse>));
+            UntypedMethod.Of(method), Metadata,
+            (_, request, context) => AwaitAsync(handler!((TRequest)request, context), ResultOf<TResponse>));
 
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, ClientStreamingServerMethod<TRequest, TResponse>? handler) =>
         server.AddClientStreamingMethod(
-            Untyped(method), Metadata,
+            UntypedMethod.Of(method), Metadata,
             (_, requests, context) => AwaitAsync(handler!(new Reader<TRequest>(requests), context), ResultOf<TResponse>));
 
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
         server.AddServerStreamingMethod(
-            Untyped(method), Metadata,
+            UntypedMethod.Of(method), Metadata,
             (_, request, responses, context) => handler!((TRequest)request, new Writer<TResponse>(responses), context));
 
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
         server.AddDuplexStreamingMethod(
-            Untyped(method), Metadata,
+            UntypedMethod.Of(method), Metadata,
             (_, requests, responses, context) => handler!(new Reader<TRequest>(requests), new Writer<TResponse>(responses), context));
-
-    private static Method<object, object> Untyped<TRequest, TResponse>(Method<TRequest, TResponse> method)
-        where TRequest : class
-        where TResponse : class =>
-        new(method.Type, method.ServiceName, method.Name, Untyped(method.RequestMarshaller), Untyped(method.ResponseMarshaller));
-
-    private static Marshaller<object> Untyped<T>(Marshaller<T> typed)
-        where T : class => new((message, context) => typed.ContextualSerializer((T)message, context), typed.ContextualDeserializer);
 
     private static async Task<object> AwaitAsync(Task call, Func<Task, object> resultOf)
     {

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Grpc.Core.Interceptors;
+using Skep.Api.Calls;
 
 namespace Swarmctl.Connection;
 
@@ -7,7 +8,8 @@ namespace Swarmctl.Connection;
 /// Reports every transport failure as UNAVAILABLE with a message for users, and the caller's own cancellation as <see
 /// cref="OperationCanceledException"/>. The channel's option for the latter would also hide errors of the manager.
 /// </summary>
-internal sealed class CallFailures : Interceptor
+/// <param name="channel">What it intercepts. Unary calls go there directly, as an <see cref="UntypedMethod"/>.</param>
+internal sealed class CallFailures(CallInvoker channel) : Interceptor
 {
     public static RpcException Unavailable(string message, Exception cause) => new(new Status(StatusCode.Unavailable, message, cause));
 
@@ -16,9 +18,10 @@ internal sealed class CallFailures : Interceptor
         ClientInterceptorContext<TRequest, TResponse> context,
         AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {
-        AsyncUnaryCall<TResponse> call = continuation(request, context);
-        return new(
-            ResultAsync(call.ResponseAsync, context.Options), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+        AsyncUnaryCall<object> call = channel.AsyncUnaryCall(UntypedMethod.Of(context.Method), context.Host, context.Options, request);
+        return new(ResponseAsync(), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+
+        async Task<TResponse> ResponseAsync() => (TResponse)await ResultAsync(call.ResponseAsync, context.Options);
     }
 
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(

@@ -34,6 +34,8 @@ internal sealed class ControlConnection : IDisposable
             UseProxy = false,
             // No clean-up of idle connections: its timer would need a thread, and the process ends long before.
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
+            // The default of 64 KiB would make a display or a copy wait after each of its frames.
+            InitialHttp2StreamWindowSize = 1024 * 1024,
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
         };

@@ -11,9 +11,12 @@ namespace Swarmctl.Connection;
 internal sealed class ManagerHandler(HttpMessageHandler inner, Action<string> stale) : DelegatingHandler(inner)
 {
     /// <summary>Creates an invoker on this handler. Disposing the handler closes its connection.</summary>
-    public CallInvoker CreateInvoker() => GrpcChannel
-        .ForAddress("http://localhost", new GrpcChannelOptions { HttpHandler = this, MaxReceiveMessageSize = null })
-        .Intercept(new CallFailures());
+    public CallInvoker CreateInvoker()
+    {
+        var options = new GrpcChannelOptions { HttpHandler = this, MaxReceiveMessageSize = null };
+        CallInvoker channel = GrpcChannel.ForAddress("http://localhost", options).CreateCallInvoker();
+        return channel.Intercept(new CallFailures(channel));
+    }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {

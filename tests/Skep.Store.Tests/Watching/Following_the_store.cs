@@ -99,4 +99,18 @@ public sealed class Following_the_store : IDisposable
     }
 
     private Task<ulong> CreateAsync(string id) => _store.UpdateAsync(tx => tx.Create(new Node { Id = id }));
+
+    [Fact]
+    public async Task A_filter_keeps_other_commits_from_filling_the_queue()
+    {
+        using StoreSubscription subscription = _store.Subscribe(capacity: 1);
+        subscription.Filter = static change => change.Object is Node;
+
+        await _store.UpdateAsync(static tx => tx.Create(new SwarmTask { Id = "before" }));
+        ulong version = await _store.UpdateAsync(static tx => tx.Create(new Node { Id = "node" }));
+        await _store.UpdateAsync(static tx => tx.Create(new SwarmTask { Id = "after" }));
+
+        Assert.Equal(version, (await subscription.Commits.ReadAsync()).Version);
+        Assert.False(subscription.Commits.Completion.IsCompleted);
+    }
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Docker.Swarmkit.V1;
-using Google.Protobuf;
 using Grpc.Net.Client;
 using Skep.Bench.Fleet.Load;
 using Skep.Bench.Shared;
@@ -67,20 +66,27 @@ internal static class ScaleBench
         string address = Target.Of(group).Addresses[leader];
         ulong epoch = rig.Fleet.Agents.Max(static a => a.TableEpoch);
         var clock = Stopwatch.StartNew();
-        group.Kill(leader);
-
+        double write = await KillAndWriteAsync(group, leader);
         Control.ControlClient survivor = group.ControlOf((leader + 1) % group.Count);
-        await Wait.UntilAnsweredAsync("a write", async () =>
-        {
-            ConfigSpec spec = new() { Annotations = new() { Name = $"{Guid.NewGuid():N}" }, Data = ByteString.CopyFromUtf8("x") };
-            await survivor.CreateConfigAsync(new() { Spec = spec }, cancellationToken: ct);
-            return true;
-        }, ct);
-        double write = clock.Elapsed.TotalSeconds;
         await Wait.UntilAsync("all new sessions", () => rig.Fleet.Agents.All(a => a.IsConnected && a.Manager != address), ct);
         double last = clock.Elapsed.TotalSeconds;
         await Wait.UntilAsync("all new endpoint tables", () => rig.Fleet.Agents.All(a => a.TableEpoch > epoch), ct);
         await Wait.UntilAnsweredAsync("all tasks to run", () => rig.Deployment.RunsAsync(survivor, ct), ct);
         return $"a write after {write:0.0} s, all nodes back after {last:0.0} s, {rig.Deployment.Arrivals - arrivals:N0} tasks replaced";
+    }
+
+    // A shell takes the time, because this process is busy for seconds with the handshakes of thousands of agents.
+    private static async Task<double> KillAndWriteAsync(LocalCluster group, int leader)
+    {
+        const string Script = """
+            began=$(date +%s%N)
+            kill -KILL "$1"
+            until echo x | "$2" --socket "$3" config create "at-$(date +%s%N)" >/dev/null 2>&1; do :; done
+            echo $(($(date +%s%N) - began))
+            """;
+        string survivor = group.SocketOf((leader + 1) % group.Count);
+        string nanoseconds =
+            await Machine.RunAsync("timeout", ["5m", "sh", "-c", Script, "sh", $"{group.PidOf(leader)}", group.Swarmctl, survivor]);
+        return double.Parse(nanoseconds) / 1e9;
     }
 }

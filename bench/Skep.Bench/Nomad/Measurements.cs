@@ -8,7 +8,8 @@ internal sealed record Result(string Name, double Value, bool IsRate = false);
 /// <summary>One turn. Each version of a service sleeps for another number of seconds, which identifies its processes.</summary>
 internal sealed class Measurements(IOrchestrator system)
 {
-    private const int Samples = 5;
+    // Enough for the median not to be a node's first task, which also starts its supervisor.
+    private const int Samples = 11;
 
     private readonly List<Result> _results = [];
     private int _seconds = 100_000;

@@ -6,7 +6,7 @@ using Skep.Api.Calls;
 namespace Skep.Node.Services;
 
 /// <summary>Binds each method of a gRPC service's instance as an <see cref="UntypedMethod"/>, which halves a manager's start.</summary>
-/// <remarks>For the same reason, the generic code here has no async methods.</remarks>
+/// <remarks>The generic code here has no async methods, whose types would be constructed at run time too.</remarks>
 internal sealed class UntypedBinder(ServiceMethodProviderContext<GrpcServices> server) : ServiceBinderBase
 {
     private static readonly object[] Metadata = [new HttpMethodMetadata(["POST"])];

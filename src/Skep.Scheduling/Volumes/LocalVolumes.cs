@@ -42,6 +42,9 @@ public static class LocalVolumes
     /// <summary>Whether the mode and the labels of a service let volumes tie its tasks.</summary>
     public static bool CanTie(Service service) => service.Spec?.IsGlobal() == false && !SkepLabels.Of(service).HasPerNodeVolumes;
 
+    /// <summary>Whether each slot of a service has data of its own.</summary>
+    public static bool ArePerSlot(Service service) => CanTie(service) && OfSlot(NextTask(service, slot: 1)).Count > 0;
+
     /// <summary>A stand-in for the next task in a slot of a service, with the fields that the names of volumes depend on.</summary>
     public static SwarmTask NextTask(Service service, ulong slot) => new()
     {

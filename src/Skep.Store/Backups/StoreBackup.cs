@@ -12,6 +12,9 @@ namespace Skep.Store.Backups;
 /// <summary>The whole store as a stream of bytes, as a snapshot of the log has it, and back.</summary>
 public static class StoreBackup
 {
+    /// <summary>The first <see cref="StoreFormat"/> whose releases all read compact backups.</summary>
+    public const int CompactFormat = 3;
+
     /// <summary>All objects of one moment, and the version of the store that they are.</summary>
     public static (ulong Version, Snapshot Content) Capture(ClusterStore store)
     {
@@ -25,7 +28,7 @@ public static class StoreBackup
     /// <summary>Writes what services add, and then the objects with each spec only once. Releases before 0.4.0 refuse this.</summary>
     public static void WriteCompact(Snapshot content, BackupContent services, Stream output, CancellationToken ct)
     {
-        output.Write(StoreFormat.HeaderOf(StoreFormat.Latest));
+        output.Write(StoreFormat.HeaderOf(CompactFormat));
         services.WriteDelimitedTo(output);
         CompactSnapshot.Write(ClusterStore.ObjectsOf(content), output, ct);
     }

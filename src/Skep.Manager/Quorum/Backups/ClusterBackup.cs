@@ -5,7 +5,6 @@ using Google.Protobuf.WellKnownTypes;
 using Skep.Api.Backups;
 using Skep.Store;
 using Skep.Store.Backups;
-using Skep.Store.Format;
 using Skep.V1;
 
 namespace Skep.Manager.Backups;
@@ -81,7 +80,7 @@ internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvi
         {
             (header.Index, Snapshot content) = StoreBackup.Capture(store);
             header.HasCoordination = services.WriteCoordination is not null;
-            header.IsCompact = store.Format >= StoreFormat.Latest;
+            header.IsCompact = store.Format >= StoreBackup.CompactFormat;
             using Stream stream = output.AsStream(leaveOpen: true);
             using var file = BackupEncryptingStream.Create(stream, header, secret);
             if (services.WriteCoordination is { } coordination)

@@ -175,7 +175,10 @@ internal sealed class PlacementFixes
         if (Missing(Try(spec)) == 0)
         {
             string title = replicas == 1 ? "Scale to 1 replica" : $"Scale to {replicas} replicas";
-            _found.Add((FixRequests.Update(_service, spec, title, "No task would be pending.", "--replicas", $"{replicas}"), replicas));
+            string effect = LocalVolumes.ArePerSlot(_service)
+                ? $"No task would be pending, but the slots after {replicas} would stop, and their volumes would be unused."
+                : "No task would be pending.";
+            _found.Add((FixRequests.Update(_service, spec, title, effect, "--replicas", $"{replicas}"), replicas));
         }
     }
 

@@ -58,13 +58,12 @@ internal static class ReplicatedServices
 
     /// <summary>
     /// Sorts slots by how important it is to keep them: running ones first, then the first slot of each node, the second of each node, and
-    /// so on. So scaling down removes tasks from the nodes that have most.
+    /// so on. So scaling down removes tasks from the nodes that have most. Slots with their own data are sorted by number.
     /// </summary>
     public static List<Slot> InOrderOfKeeping(ServicePlan plan, IEnumerable<Slot> slots)
     {
         // After a stop, a service starts with its first slots, so those must have the latest data.
-        bool hasVolumePerSlot = LocalVolumes.CanTie(plan.Service) && LocalVolumes.OfSlot(LocalVolumes.NextTask(plan.Service, 1)).Count > 0;
-        if (SkepLabels.Of(plan.Service).HasReplicatedVolumes || hasVolumePerSlot)
+        if (SkepLabels.Of(plan.Service).HasReplicatedVolumes || LocalVolumes.ArePerSlot(plan.Service))
         {
             return [.. slots.OrderBy(static slot => slot.Key.Slot)];
         }

@@ -126,6 +126,26 @@ public sealed class A_node_that_shuts_down
         Assert.Equal(UpdateStatus.Types.UpdateState.Paused, _manager.Service().UpdateStatus.State);
     }
 
+    [Fact]
+    public void Has_its_global_task_monitored_after_the_boot_by_a_leader_that_was_elected_meanwhile()
+    {
+        _manager.Create(static s => (s.Global, s.Update) = (new(), new() { Monitor = Seconds(60) }));
+        _manager.RunUntilRunning(3);
+        _manager.Update(Image("next"));
+        _manager.Run(10);
+        ShutDown("n1");
+        _manager.StartManager();
+        _manager.Run(5);
+        Boot("n1");
+        _manager.RunUntilRunning(3);
+        Assert.Equal(UpdateStatus.Types.UpdateState.Updating, _manager.Service().UpdateStatus.State);
+
+        SwarmTask returned = _manager.Running().Single(static task => task.NodeId == "n1");
+        _manager.Write(tx => tx.Update(new SwarmTask(returned) { Status = new() { State = TaskState.Failed } }));
+
+        Assert.Equal(UpdateStatus.Types.UpdateState.Paused, _manager.Service().UpdateStatus.State);
+    }
+
     private void ShutDown(string node, IEnumerable<SwarmTask>? started = null) => _manager.Write(tx =>
     {
         Node announced = tx.Get<Node>(node)!.Clone();

@@ -335,6 +335,20 @@ public sealed class UpdateTests
     }
 
     [Fact]
+    public void A_task_that_a_restore_has_orphaned_is_no_failure_of_the_update()
+    {
+        Create(3, u => u.Delay = LittleManager.Seconds(3));
+        _manager.Update(LittleManager.Image("redis:2"));
+        _manager.RunUntil(() => RunningOf("redis:2") == 1, "the first is updated");
+        SwarmTask updated = _manager.Running().Single(t => t.Spec.Container.Image == "redis:2");
+
+        _manager.Write(tx => tx.Update(new SwarmTask(updated) { Status = new(updated.Status) { State = TaskState.Orphaned } }));
+        _manager.StartManager();
+
+        RunUntilState(State.Completed);
+    }
+
+    [Fact]
     public void A_failure_before_a_change_of_leader_still_counts()
     {
         _manager.FateOf = t => t.Spec.Container.Image == "bad" && t.Slot <= 2 ? Fate.FailsAfter(0.5) : Fate.Runs;

@@ -18,6 +18,20 @@ internal sealed class UpdatedTasks
     /// <summary>Adds a task that the update has just created.</summary>
     public void Add(SlotKey key, string taskId) => _tasks[taskId] = new(key);
 
+    /// <summary>Adds the tasks that a global service has got on nodes that have rebooted. The update does not wait for those.</summary>
+    public void AddReturned(ServicePlan plan, IEnumerable<Slot> slots)
+    {
+        DateTimeOffset? since = plan.Service.UpdateStatus?.StartedAt?.ToDateTimeOffset();
+        foreach (Slot slot in slots)
+        {
+            if (slot is { Key.NodeId.Length: > 0, Tasks: [.., var stopped, { IsWanted: true, HasEnded: false } task] }
+                && TaskErrors.IsMachineShutdown(stopped.Task.Status) && task.Task.CreatedAt() >= since && !plan.IsDirty(task))
+            {
+                _tasks.TryAdd(task.Id, new(slot.Key));
+            }
+        }
+    }
+
     /// <summary>Adds a task that the update created under another leader.</summary>
     public void TakeOver(SlotKey key, PlannedTask task, TimeSpan monitor)
     {
@@ -48,9 +62,10 @@ internal sealed class UpdatedTasks
         foreach ((string id, Watched watched) in _tasks.ToList())
         {
             PlannedTask? task = slots.GetValueOrDefault(watched.Key)?.Tasks.Find(t => t.Id == id);
-            if (task is null || (!task.IsWanted && (!task.HasEnded || task.Observed == TaskState.Shutdown)))
+            if (task is null or { Observed: TaskState.Orphaned }
+                || (!task.IsWanted && (!task.HasEnded || task.Observed == TaskState.Shutdown)))
             {
-                // A manager has stopped the task, for example to drain its node, so its end is not a failure.
+                // A manager has stopped the task, for example to drain its node, or has removed its node, so its end is not a failure.
                 _tasks.Remove(id);
                 continue;
             }

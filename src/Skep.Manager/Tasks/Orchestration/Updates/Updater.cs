@@ -82,6 +82,7 @@ internal sealed class Updater
         {
             _working[key] = UpdatedSlot.Reopen(key, taskId);
         }
+        _created.AddReturned(plan, slots.Values);
         _created.Observe(slots, plan.Now);
         foreach (UpdatedSlot slot in _working.Values.ToList())
         {

@@ -24,18 +24,18 @@ public sealed class Assignments_during_a_burst
         Assert.Null(_router.WakeDue(_now + TimeSpan.FromSeconds(1.5)));
         Deliver();
         Assert.Equal(_assigned, _delivered);
-        Assert.InRange(_messages, 1, _assigned / 6);
+        Assert.InRange(_messages, 1, _assigned / 4);
     }
 
     [Fact]
-    public void Arrive_within_the_longest_delay_while_it_lasts()
+    public void Reach_the_nodes_at_an_even_rate_within_the_longest_delay()
     {
         Run(seconds: 2, tasksPerSecond: 1_500);
         int early = _messages;
 
-        Run((int)AssignmentPacer.MaxDelay.TotalSeconds, tasksPerSecond: 1_500);
+        Run((int)AssignmentPacer.MaxDelay.TotalSeconds / 3, tasksPerSecond: 1_500);
 
-        Assert.Equal(Nodes, _messages - early);
+        Assert.Equal(Nodes / 3, _messages - early);
     }
 
     [Fact]

@@ -27,7 +27,7 @@ internal sealed class AssignmentPacer
     private readonly HashSet<NodeFeed> _delayed = [];
     private Dictionary<string, int> _newTasksOfService = [];
     private double _tasksPerSecond;
-    private TimeSpan _now, _burstEnd;
+    private TimeSpan _now, _burstEnd, _lastDue;
 
     /// <summary>Null if no feed is delayed.</summary>
     public TimeSpan? NextDue => _queue.Count == 0 ? null : Min(_queue.Peek().Due, _burstEnd);
@@ -58,7 +58,9 @@ internal sealed class AssignmentPacer
         bool isFirst = _delayed.Add(feed);
         if (isFirst)
         {
-            _queue.Enqueue((feed, _now + delay));
+            // The messages are spaced evenly. In waves, their reports would keep those of a small service waiting.
+            _lastDue = Min((_queue.Count == 0 ? _now : _lastDue) + DelayPerNode, _now + delay);
+            _queue.Enqueue((feed, _lastDue));
         }
         return true;
     }

@@ -161,7 +161,7 @@ public sealed partial class ClusterStore : IDisposable
         return () => SnapshotOf(all);
     }
 
-    internal static Snapshot SnapshotOf(IStoreLists all) => new()
+    private static Snapshot SnapshotOf(IStoreLists all) => new()
     {
         Membership = new(),
         Store = new StoreSnapshot

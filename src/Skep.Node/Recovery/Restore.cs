@@ -104,7 +104,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
             LogResult(header, znodes);
             return unlockKey;
         }
-        catch (Exception e) when (e is BackupException or InvalidDataException)
+        catch (BackupException e)
         {
             throw new NodeStartException($"--restore {File}: {e.Message}", e);
         }
@@ -125,7 +125,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
         }
         RestoredCoordination ReadZnodes(Stream? tree) => RestoredCoordination.Read(tree, TakenAt(reader.Header), time.GetUtcNow());
         RestoredCoordination znodes = reader.Header.HasCoordination ? BackupPieces.Read(reader, ReadZnodes) : ReadZnodes(null);
-        (Snapshot content, BackupContent services) = StoreBackup.ReadWithServices(reader, reader.Header.IsCompact);
+        (Snapshot content, BackupContent services) = StoreBackup.ReadWithServices(reader);
         return (reader.Header, content, services, znodes);
     }
 

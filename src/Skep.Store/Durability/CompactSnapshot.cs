@@ -9,9 +9,9 @@ namespace Skep.Store.Durability;
 /// <summary>From format 2 on, one record per object. A task's base is the previous task of its service and spec version.</summary>
 internal static class CompactSnapshot
 {
-    /// <summary>Writes the objects after the header.</summary>
-    public static void Write(IEnumerable<IStoreObject> objects, Stream stream, CancellationToken ct)
+    public static void Write(IEnumerable<IStoreObject> objects, int format, Stream stream, CancellationToken ct)
     {
+        stream.Write(StoreFormat.HeaderOf(format));
         using var output = new CodedOutputStream(stream, leaveOpen: true);
         Dictionary<(string, ulong), TaskBase> bases = [];
         foreach (IStoreObject o in objects)

@@ -18,8 +18,7 @@ internal sealed class StoreStateMachine(ClusterStore store) : IStateMachine
         {
             if (format >= StoreFormat.Compact)
             {
-                output.Write(StoreFormat.HeaderOf(format));
-                CompactSnapshot.Write(ClusterStore.ObjectsOf(captured()), output, ct);
+                CompactSnapshot.Write(ClusterStore.ObjectsOf(captured()), format, output, ct);
             }
             else
             {

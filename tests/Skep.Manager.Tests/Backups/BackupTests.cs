@@ -43,27 +43,6 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task It_has_a_spec_once_for_all_its_tasks_when_the_upgrade_is_finalized()
-    {
-        const int SpecBytes = 10_000;
-        var spec = new TaskSpec { Container = new() { Env = { new string('x', SpecBytes) } } };
-        await _cluster.CreateSecret("key");
-        await _cluster.Store.BatchAsync(Enumerable.Range(1, 100), (tx, slot) => tx.Create(
-            new SwarmTask { Id = $"t{slot}", ServiceId = "s", Spec = slot == 50 ? new() { ForceUpdate = 1 } : spec }));
-        await _cluster.Store.UpdateAsync(FinalizedRelease.Write);
-        var streams = new BackupContent { Streams = new() { Index = 9 } };
-        _service.ServicesBackup = _ => Task.FromResult(new Manager.Backups.ServicesBackup { Content = { Streams = streams.Streams } });
-
-        byte[] file = await BackupAsync(new() { Passphrase = "correct horse" });
-
-        BackupDecryptingStream Open() => BackupDecryptingStream.Open(new MemoryStream(file), _ => BackupSecret.Passphrase("correct horse"));
-        using BackupDecryptingStream reader = Open(), earlierRelease = Open();
-        Assert.InRange(file.Length, SpecBytes, 4 * SpecBytes);
-        Assert.Equal((_cluster.Store.TakeSnapshot(), streams), StoreBackup.ReadWithServices(reader, reader.Header.IsCompact));
-        Assert.Throws<InvalidDataException>(() => StoreBackup.Read(earlierRelease));
-    }
-
-    [Fact]
     public async Task Neither_the_root_CAs_key_nor_a_secret_is_in_it_in_the_clear()
     {
         await _cluster.CreateSecret("key", "a-secret-of-some-length");

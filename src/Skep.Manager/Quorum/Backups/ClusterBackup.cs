@@ -80,22 +80,14 @@ internal sealed class ClusterBackup(ClusterStore store, string nodeId, TimeProvi
         {
             (header.Index, Snapshot content) = StoreBackup.Capture(store);
             header.HasCoordination = services.WriteCoordination is not null;
-            header.IsCompact = store.Format >= StoreBackup.CompactFormat;
             using Stream stream = output.AsStream(leaveOpen: true);
             using var file = BackupEncryptingStream.Create(stream, header, secret);
             if (services.WriteCoordination is { } coordination)
             {
                 BackupPieces.Write(file, coordination);
             }
-            if (header.IsCompact)
-            {
-                StoreBackup.WriteCompact(content, services.Content, file, ct);
-            }
-            else
-            {
-                StoreBackup.Write(content, file, ct);
-                Google.Protobuf.MessageExtensions.WriteTo(services.Content, file);
-            }
+            StoreBackup.Write(content, file, ct);
+            Google.Protobuf.MessageExtensions.WriteTo(services.Content, file);
             file.Complete();
             output.Complete();
         }

@@ -21,7 +21,7 @@ internal sealed class UpdatedTasks
     /// <summary>Adds the tasks that a global service has got on nodes that have rebooted. The update does not wait for those.</summary>
     public void AddReturned(ServicePlan plan, IEnumerable<Slot> slots)
     {
-        DateTimeOffset? since = plan.Service.UpdateStatus?.StartedAt?.ToDateTimeOffset();
+        var since = plan.Service.UpdateStatus?.StartedAt?.ToDateTimeOffset();
         foreach (Slot slot in slots)
         {
             if (slot is { Key.NodeId.Length: > 0, Tasks: [.., var stopped, { IsWanted: true, HasEnded: false } task] }

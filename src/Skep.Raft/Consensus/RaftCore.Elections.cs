@@ -121,7 +121,10 @@ internal sealed partial class RaftCore
         }
 
         bool granted = upToDate && free;
-        if (granted && pre && Role == Role.Follower && _nowMs - _postponedMs >= _options.ElectionTimeoutMs)
+
+        // Two pre-candidates whose requests cross would both win the pre-vote, and then split the vote. The higher id withdraws.
+        bool yields = Role == Role.Follower || (Role == Role.PreCandidate && m.From < Id);
+        if (granted && pre && yields && _nowMs - _postponedMs >= _options.ElectionTimeoutMs)
         {
             PostponeElection();
         }
@@ -147,8 +150,9 @@ internal sealed partial class RaftCore
     {
         _postponedMs = _nowMs;
         long dueMs = _nowMs + _options.PostponementMs;
-        if (ElectionDueMs < dueMs)
+        if (Role == Role.PreCandidate || ElectionDueMs < dueMs)
         {
+            Role = Role.Follower;
             (_electionTimerStartMs, _electionTimeoutMs) = (_nowMs, _options.PostponementMs);
         }
     }

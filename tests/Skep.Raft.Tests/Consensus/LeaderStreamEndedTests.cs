@@ -95,6 +95,37 @@ public sealed class LeaderStreamEndedTests
     }
 
     [Fact]
+    public void Of_two_members_whose_pre_votes_cross_only_the_lower_id_becomes_a_candidate()
+    {
+        HandDrivenMember lower = PreCandidate(1), higher = PreCandidate(3);
+
+        Exchange(MessageType.PreVote);
+        Exchange(MessageType.PreVoteResponse);
+
+        Assert.Equal((Role.Candidate, Role.Follower), (lower.Core.Role, higher.Core.Role));
+
+        void Exchange(MessageType type)
+        {
+            higher.Receive(lower.Sent.Single(m => m.Type == type && m.To == 3));
+            lower.Receive(higher.Sent.Single(m => m.Type == type && m.To == 1));
+        }
+    }
+
+    [Fact]
+    public void A_pre_candidate_that_withdrew_in_vain_campaigns_again_and_does_not_withdraw_twice()
+    {
+        HandDrivenMember member = PreCandidate(3);
+        var request = new Message { Type = MessageType.PreVote, From = 1, To = 3, Term = 2, Index = 5, LogTerm = 5 };
+        member.Receive(request);
+        Assert.Equal(Role.Follower, member.Core.Role);
+
+        member.Tick(Options(3).PostponementMs);
+        member.Receive(request);
+
+        Assert.Equal(Role.PreCandidate, member.Core.Role);
+    }
+
+    [Fact]
     public void But_not_to_one_that_asks_again_and_again_and_never_wins()
     {
         HandDrivenMember member = Follower(3, voters: 3);
@@ -218,6 +249,14 @@ public sealed class LeaderStreamEndedTests
     {
         var member = new HandDrivenMember(voters, Options(id));
         Hear(member, askedMs);
+        return member;
+    }
+
+    private static HandDrivenMember PreCandidate(ulong id)
+    {
+        HandDrivenMember member = Follower(id, voters: 3);
+        member.Do(core => core.StreamEnded(member.NowMs, Leader));
+        member.Tick(PromiseMs + (2 * Stagger));
         return member;
     }
 

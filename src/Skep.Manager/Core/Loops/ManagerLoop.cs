@@ -13,10 +13,6 @@ public abstract partial class ManagerLoop : IAsyncDisposable
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(10);
 
-    // Dozens of loops that load at once would leave no processor for the writes that have waited for the election.
-    private static readonly SemaphoreSlim LoadTurns = new(Math.Max(1, Environment.ProcessorCount / 2));
-    private static readonly TimeSpan MaxWaitForTurn = TimeSpan.FromSeconds(1);
-
     private readonly Lock _gate = new();
     private CancellationTokenSource? _stopping;
     private Task _running = Task.CompletedTask;
@@ -83,27 +79,11 @@ public abstract partial class ManagerLoop : IAsyncDisposable
     /// Loading a large cluster takes a loop seconds. On the thread pool, a new leader's loops would keep calls waiting for that long.
     /// </summary>
     private protected static Task<T> OnOwnThreadAsync<T>(Func<T> load) =>
-        Task.Factory.StartNew(() => InTurn(load), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task.Factory.StartNew(load, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>Releases what the loop keeps between its runs.</summary>
     protected virtual void OnStopped()
     {
-    }
-
-    private static T InTurn<T>(Func<T> load)
-    {
-        bool hasTurn = LoadTurns.Wait(MaxWaitForTurn);
-        try
-        {
-            return load();
-        }
-        finally
-        {
-            if (hasTurn)
-            {
-                LoadTurns.Release();
-            }
-        }
     }
 
     private async Task RunAgainAsync(CancellationToken ct)

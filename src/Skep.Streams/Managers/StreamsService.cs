@@ -30,6 +30,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private static readonly TimeSpan HeartbeatPeriod = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan MaxTickGap = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SpreadTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan InitialLevelTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ExpiryPeriod = TimeSpan.FromMinutes(10);
 
     private readonly StreamsMachine _machine = new();
@@ -279,6 +280,24 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
 
         response.Index = _groupTable.Current.Index;
         return response;
+    }
+
+    /// <summary>
+    /// Call it before a broker registers. A new cluster's first broker can be faster than its manager's report of its level, and would
+    /// then tell clients that compaction and transactions need an upgrade.
+    /// </summary>
+    internal async Task SetInitialLevelAsync(CancellationToken ct)
+    {
+        while (Metadata.Brokers.IsEmpty && LevelOfManagers() is null && Now < InitialLevelTimeout)
+        {
+            await Task.Delay(Period, _time, ct);
+        }
+
+        int level = StreamsLevel.Wanted(Metadata, LevelOfManagers());
+        if (Metadata.Brokers.IsEmpty && level != Metadata.Level)
+        {
+            await ProposeAsync(new StreamsCommand { SetLevel = level }, ct);
+        }
     }
 
     /// <summary>What a broker of 0.3.0 would ignore or refuse; null if the cluster uses nothing of that kind.</summary>

@@ -56,7 +56,10 @@ public sealed class Disks_that_are_full_or_fail
         }
 
         cluster.Scheduler.Run(3);
-        Assert.Equal(partition.End, Math.Min(partition.ConsumeAll(), partition.End));
+
+        // A batch that was never acknowledged may be committed now, and reading it extends the model.
+        long consumed = partition.ConsumeAll();
+        Assert.Equal(partition.End, consumed);
         partition.Expires = true;
         cluster.Managers.Propose(new StreamsCommand
         {

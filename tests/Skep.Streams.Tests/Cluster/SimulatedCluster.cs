@@ -53,9 +53,9 @@ internal sealed class SimulatedCluster
             {
                 broker.Start();
                 cluster.Until($"{broker.Machine} serves", () => cluster.Managers.Metadata.IsAlive(broker.Id));
+                Assert.Equal(StreamsLevel.Supported, cluster.Managers.Metadata.Level);
             }
 
-            cluster.Until("the feature level rises", () => cluster.Managers.Metadata.Level == StreamsLevel.Supported);
             test(cluster);
             Assert.Null(cluster.Log.Unexpected);
         }

@@ -24,6 +24,7 @@ internal sealed class SimulatedManagers
     private readonly List<byte[]> _coordinatorLog = [];
     private readonly Manager[] _managers;
     private ulong _term = 1;
+    private bool _hasReportedLevel;
 
     public SimulatedManagers(Scheduler scheduler, Network network, Func<string, ILoggerFactory> logs)
     {
@@ -31,6 +32,9 @@ internal sealed class SimulatedManagers
         _managers = [.. Enumerable.Range(0, Count).Select(i => new Manager(this, $"manager {i}"))];
         Leader = _managers[0];
         Watch();
+
+        // A manager's level arrives with the description of its node, which a broker can overtake.
+        scheduler.After(TimeSpan.FromMilliseconds(200), null, () => _hasReportedLevel = true);
     }
 
     public Manager Leader { get; private set; }
@@ -79,7 +83,7 @@ internal sealed class SimulatedManagers
                 static () => "cluster", static call => call.Peer, node => node.Length == 0 ? group.Processes.All(static p => p.Runs) : null,
                 static _ => BrokerStanding.Active, TimeSpan.FromMinutes(10), Process.Time, group._logs(machine))
             {
-                LevelOfManagers = static () => StreamsLevel.Supported,
+                LevelOfManagers = () => group._hasReportedLevel ? StreamsLevel.Supported : null,
             };
             Service.Start(
                 new MetadataLog(() => (group.Leader == this, group._term, (ulong)_applied), AppendAsync),

@@ -48,6 +48,16 @@ public sealed class Assignments_during_a_burst
     }
 
     [Fact]
+    public void Are_not_delayed_by_an_earlier_burst()
+    {
+        Run(seconds: 5, tasksPerSecond: 3_000);
+        Run(seconds: 2, tasksPerSecond: 0);
+        Run(seconds: 1, AssignmentPacer.BurstTasksPerSecond * 9 / 10);
+
+        Assert.Equal(_assigned, _delivered);
+    }
+
+    [Fact]
     public void Delay_neither_a_small_service_nor_a_stop()
     {
         Run(seconds: 1, tasksPerSecond: 1_500);

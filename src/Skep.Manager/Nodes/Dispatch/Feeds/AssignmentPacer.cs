@@ -34,7 +34,9 @@ internal sealed class AssignmentPacer
 
     public void Begin(StoreCommit commit, TimeSpan now)
     {
-        _tasksPerSecond *= Math.Exp(-(now - _now).Duration().TotalSeconds / AverageSeconds);
+        // A burst that is over must not delay the moderate load that follows it.
+        bool hasBurstEnded = _now < _burstEnd && _burstEnd <= now;
+        _tasksPerSecond *= hasBurstEnded ? 0 : Math.Exp(-(now - _now).Duration().TotalSeconds / AverageSeconds);
         _now = now;
         _newTasksOfService = commit.Changes.Select(NewTaskOf).OfType<SwarmTask>().CountBy(static task => task.ServiceId).ToDictionary();
     }

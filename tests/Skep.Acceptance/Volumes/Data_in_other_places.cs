@@ -168,13 +168,15 @@ public sealed class Data_in_other_places(Data_in_other_places.TwoNodes fixture) 
         try
         {
             await c.UntilAsync("another container runs", async () => (await ContainersAsync()).Except(before).Any());
+
+            // The node may notice the partition before the limit. If it returned then, the backup would fail for its lost connection.
+            Assert.Contains("maximum downtime", (await backup).Errors, StringComparison.Ordinal);
         }
         finally
         {
             await c[2].Machine.ReconnectAsync();
         }
 
-        Assert.Contains("maximum downtime", (await backup).Errors, StringComparison.Ordinal);
         await c.Skep.ReadyAsync(2);
         await service.HasLostNothingOnAsync(c[2]);
         await c.RemoveAsync("db");

@@ -96,6 +96,19 @@ public sealed class Bytes_of_any_kind
         }
     }
 
+    [Fact]
+    public void That_ask_for_a_response_of_gigabytes_are_refused()
+    {
+        _group.Ask(_other, 1, OpCode.Create, new CreateRequest("/a", new byte[1_000_000], Trees.Open, 0));
+        GoOn();
+        var read = new MultiOp(OpCode.GetData, "/a", null, [], 0, 0, 0);
+
+        _group.Ask(_other, 2, OpCode.MultiRead, new MultiRequest([.. Enumerable.Repeat(read, 3_000)]));
+
+        Assert.Equal([ErrorCode.Ok, ErrorCode.MarshallingError], _group.Read(_other).Select(static h => (ErrorCode)h.Err));
+        AssertOtherIsServed();
+    }
+
     private Connection Again(Connection client)
     {
         _group.Member.Detach(client);

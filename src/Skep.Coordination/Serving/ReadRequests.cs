@@ -1,3 +1,4 @@
+using System.Text;
 using Skep.Coordination.Auditing;
 using Skep.Coordination.Replication;
 using Skep.Coordination.Tree;
@@ -10,6 +11,9 @@ namespace Skep.Coordination.Serving;
 internal sealed class ReadRequests(
     Replica replica, ClientTable clients, WatchTable watches, WatchNotifier notifier, ConnectionCloser closer)
 {
+    // A small request can name one large znode thousands of times.
+    private const long MaxMultiReadBytes = 64 << 20;
+
     private ZnodeTree Tree => replica.Tree;
 
     /// <summary>Whether the response depends on the tree, and so can be stale.</summary>
@@ -141,7 +145,21 @@ internal sealed class ReadRequests(
         }
     }
 
-    private MultiResponse ReadParts(Caller caller, IReadOnlyList<MultiOp> parts) => new([.. parts.Select(part => ReadPart(caller, part))]);
+    private MultiResponse ReadParts(Caller caller, IReadOnlyList<MultiOp> parts)
+    {
+        List<MultiResult> results = [];
+        long bytes = 0;
+        foreach (MultiResult result in parts.Select(part => ReadPart(caller, part)))
+        {
+            bytes += (result.Data?.Length ?? 0) + result.Children.Sum(static name => sizeof(int) + (long)Encoding.UTF8.GetByteCount(name));
+            if (bytes > MaxMultiReadBytes)
+            {
+                throw new JuteFormatException($"the response to a multiRead exceeds {MaxMultiReadBytes >> 20} MiB; split the request");
+            }
+            results.Add(result);
+        }
+        return new(results);
+    }
 
     private void Reply<T>(Connection connection, int xid, ErrorCode err, T body) where T : IJuteRecord<T>
     {

@@ -1,5 +1,6 @@
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
+using Skep.V1;
 
 namespace Skep.Streams.Monitoring;
 
@@ -17,9 +18,13 @@ internal static class PartitionTexts
 
         int[] missing = [.. (state.IsMoving ? state.Before : state.Replicas).Except(state.InSync)];
         string inSync = $"{state.InSync.Length} of {state.ReplicationFactor} replicas are in sync";
-        string advice = missing.Where(r => !metadata.IsAlive(r)).ToArray() is [_, ..] down
-            ? $"Start {Brokers(down)}."
-            : $"It waits for {Brokers(missing)} to catch up.";
+        int[] down = [.. missing.Where(r => !metadata.IsAlive(r))];
+        string advice = down.Where(r => !IsRemoved(metadata, r)).ToArray() switch
+        {
+            [_, ..] startable => $"Start {Brokers(startable)}.",
+            _ when down.Length > 0 => $"Its replicas on removed nodes ({Brokers(down)}) move to other brokers; add some if none is free.",
+            _ => $"It waits for {Brokers(missing)} to catch up.",
+        };
         return state.HasEnoughInSync(topic.MinInSync(index))
             ? $"is under-replicated: {inSync}. {advice}"
             : $"rejects writes with acks=all: {inSync}, and min.insync.replicas is {topic.MinInSync(index)}. {advice}";
@@ -28,6 +33,13 @@ internal static class PartitionTexts
     private static string WhoCanLead(StreamsMetadata metadata, PartitionState state)
     {
         int[] complete = [.. state.InSync.Union(state.Eligible).Order()];
+        if (complete.Length > 0 && complete.All(id => IsRemoved(metadata, id)))
+        {
+            // After a restore, these are the former managers. With their state, they would run the old cluster beside the new one.
+            return $"its records are on removed nodes ({Brokers(complete)}). Join such a machine with a new state "
+                + "directory and its previous --streams-dir, or restore a backup with swarmctl streams restore --replace.";
+        }
+
         int[] awaited = [.. state.Suspect.Where(r => !metadata.IsAlive(r))];
         return complete.Length == 1 ? $"only broker {complete[0]} is known to have all acknowledged records, and it is down. Start it."
             : complete.Length > 1 ? $"{Brokers(complete)} have all acknowledged records, and they are down. Start any one of them."
@@ -44,6 +56,9 @@ internal static class PartitionTexts
     private static string IfLost(StreamsMetadata metadata, Topic topic, int index) => topic.Partitions[index].Replicas.Any(metadata.IsAlive)
         ? ""
         : ". If those machines are lost, first assign the partition to other brokers with swarmctl streams reassign; it then starts empty";
+
+    private static bool IsRemoved(StreamsMetadata metadata, int broker) =>
+        metadata.Brokers.GetValueOrDefault(broker)?.Standing == BrokerStanding.Removed;
 
     private static string Brokers(int[] ids) => ids.Length == 1 ? $"broker {ids[0]}" : $"the brokers {string.Join(", ", ids)}";
 }

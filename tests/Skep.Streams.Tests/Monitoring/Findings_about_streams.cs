@@ -135,6 +135,19 @@ public sealed class Findings_about_streams
     }
 
     [Fact]
+    public void A_removed_node_is_not_to_be_started_with_its_old_state()
+    {
+        _managers.Miss(4);
+        Broker removed = _managers.State.Brokers[4] with { Standing = BrokerStanding.Removed };
+        StreamsMetadata state = _managers.State.With(new() { Records = { removed.ToRecord() } });
+
+        string text = Of(state).OfTopic(state.Find("other")!).Single(static f => f.Kind == "offline").Text;
+
+        Assert.Contains("a new state directory and its previous --streams-dir", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("Start it", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Ten_thousand_offline_partitions_take_a_few_lines()
     {
         _managers.Create("wide", 3, [.. Enumerable.Repeat<int[]>([4], 9_999)]);

@@ -58,7 +58,8 @@ public sealed partial class ControlService : Contract.ControlBase
     {
         errors.ThrowFirst();
         T? admitted = null;
-        await WriteAsync(tx => admitted = admit(new(tx, errors, Now) { Author = new(Principal.Of(context).Author) }), context);
+        var caller = Principal.Of(context);
+        await WriteAsync(tx => admitted = admit(new(tx, errors, Now) { Author = new(caller.Author), IsForUser = caller.IsUser }), context);
         errors.ThrowFirst();
         return admitted!;
     }

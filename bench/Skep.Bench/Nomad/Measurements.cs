@@ -41,12 +41,12 @@ internal sealed class Measurements(IOrchestrator system)
 
         await DeployAsync("updated", 100, ++_seconds);
         await TimeAsync("rolling update of 100 tasks", () => DeployAsync("updated", 100, ++_seconds));
-        await DeployAsync("updated", 0, _seconds);
+        await StopTasksAsync("updated");
 
         await DeployAsync("scaled", 1, ++_seconds);
         await TimeAsync("1 to 500 tasks", () => DeployAsync("scaled", 500, _seconds));
         _results.Add(new("memory of a node with 500 tasks in the cluster, MiB", Processes.OrchestratorMiB() / IOrchestrator.Servers));
-        await DeployAsync("scaled", 0, _seconds);
+        await StopTasksAsync("scaled");
 
         leader = await system.LeaderAsync();
         await TimeAsync("leader killed, to the next write", () =>
@@ -87,6 +87,20 @@ internal sealed class Measurements(IOrchestrator system)
     private Task DeployAsync(string name, int replicas, int seconds) => Task.WhenAll(
         system.DeployAsync(name, replicas, seconds),
         UntilAsync($"{replicas} tasks", () => Task.FromResult(Processes.Sleeping(seconds).Length == replicas), replicas == 1 ? 5 : 100));
+
+    // Nomad may leave processes behind. They only sleep, and end with the turn's namespaces.
+    private async Task StopTasksAsync(string name)
+    {
+        await system.DeployAsync(name, 0, _seconds);
+        var clock = Stopwatch.StartNew();
+        await UntilAsync("no tasks", () => Task.FromResult(CountTasks() == 0 || clock.Elapsed > TimeSpan.FromMinutes(1)), everyMs: 100);
+        if (CountTasks() is > 0 and var left)
+        {
+            Console.WriteLine($"{system.GetType().Name}: {left} tasks still run a minute after scaling to 0");
+        }
+
+        int CountTasks() => Processes.Sleeping(_seconds).Length;
+    }
 
     private async Task TimeAsync(string name, Func<Task> run)
     {

@@ -127,7 +127,8 @@ public sealed class ProgressView
 
     /// <summary>Whether a task's node tells a container that has finished from one that was stopped with its engine.</summary>
     public static bool TellsWhyItEnded(SwarmTask task, Node? node) =>
-        task.Spec?.Container is null || node?.Supports(Feature.StopDetection) != false;
+        task.Spec?.Container is null || node is null
+        || (node.Supports(Feature.StopDetection) && !NodeTraits.HasPodman4(node.Description));
 
     internal static bool IsFailure(SwarmTask task) => task.Status?.State is TaskState.Failed or TaskState.Rejected;
 

@@ -40,6 +40,21 @@ public sealed class An_exit_on_a_node_without_stop_detection
         Assert.Equal(expected == Uncertain, TaskErrors.IsUncertainExit(judged));
     }
 
+    [Theory]
+    [InlineData("4.3.1", 400, true)]
+    [InlineData("4.3.1", 105, false)]
+    [InlineData("5.4.2", 400, false)]
+    public void Is_uncertain_for_a_server_on_Podman_4(string version, int now, bool isUncertain)
+    {
+        var node = new Node { Description = new() { Engine = new() { EngineVersion = version } } };
+        node.Description.Engine.Labels[SkepMark.EngineLabel] = "0.4.0";
+        node.Description.Engine.Labels[NodeTraits.PodmanLabel] = "true";
+
+        TaskStatus judged = UncertainExits.Judge(Running(), new() { State = TaskState.Complete }, node, At(now - 1), At(now));
+
+        Assert.Equal(isUncertain, TaskErrors.IsUncertainExit(judged));
+    }
+
     [Fact]
     public async Task Stays_uncertain_when_the_node_repeats_its_report()
     {

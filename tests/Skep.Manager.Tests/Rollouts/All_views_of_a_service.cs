@@ -98,6 +98,27 @@ public sealed class All_views_of_a_service
     }
 
     [Theory]
+    [InlineData("4.3.1", true)]
+    [InlineData("5.4.2", false)]
+    public async Task Say_that_Podman_4_cannot_tell_a_finished_job_from_a_stopped_one(string version, bool isDoubted)
+    {
+        var c = new RolloutCluster();
+        c.Manager.FateOf = static _ => Fate.CompletesAfter(5);
+        foreach (string id in (string[])["n1", "n2", "n3"])
+        {
+            c.Manager.Change(id, node => node.Description.Engine.EngineVersion = version);
+            c.Manager.Change(id, static node => node.Description.Engine.Labels[NodeTraits.PodmanLabel] = "true");
+        }
+        c.Stacks.Start(Shop.Of(Shop.Job("it")));
+
+        c.Run(10);
+
+        ServiceExplanation why = (await c.Stacks.Why.WhyService(new() { Service = "shop_it" }, StackCluster.Call)).Service;
+        Assert.Equal(isDoubted, why.Reasons.Any(static reason => reason.Summary.EndsWith("podman stop", StringComparison.Ordinal)));
+        Assert.Equal(Deployment.Types.State.Succeeded, c.Stacks.Deployment.State);
+    }
+
+    [Theory]
     [InlineData(false, "--restart-condition any")]
     [InlineData(true, "--force")]
     public void Warn_about_an_exit_that_the_leader_has_found_uncertain(bool isJob, string advice)

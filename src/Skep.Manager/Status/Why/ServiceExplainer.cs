@@ -95,22 +95,26 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     {
         string name = service.Spec.Annotations.Name;
         string node = cluster.NodeOf(task) is { } known ? NodeNames.Of(known) : task.NodeId;
+        (string stop, string upgrade) = RanOnPodman4(task) ? ("podman stop", "Podman 5") : ("its engine or machine", "Skep 0.4");
         return new()
         {
-            Summary = $"node {node} cannot tell whether a task has finished, or was stopped with its engine or machine",
+            Summary = $"node {node} cannot tell whether a task has finished, or was stopped with {stop}",
             Mend = service.Spec.IsJob()
                 ? $"See swarmctl service logs {name}. To run it again: swarmctl service update {name} --force"
                 : $"For a server: swarmctl service update {name} --restart-condition any. If it has finished, scale it to 0, or run it "
-                    + "on a node with Skep 0.4 or later",
+                    + $"on a node with {upgrade} or later",
         };
     }
 
     private IEnumerable<Reason> UncertainExits(Service service) =>
         from slot in cluster.HealthOf(service).View.Slots
         where slot.Task.Observed() == TaskState.Complete && slot.State != SlotState.Restarting
-        where TaskErrors.IsUncertainExit(slot.Task.Status)
+        where TaskErrors.IsUncertainExit(slot.Task.Status) || RanOnPodman4(slot.Task)
             || (!service.Spec.IsJob() && !ProgressView.TellsWhyItEnded(slot.Task, cluster.NodeOf(slot.Task)))
         select OfUncertainExit(service, slot.Task);
+
+    private bool RanOnPodman4(SwarmTask task) =>
+        task.Spec?.Container is not null && NodeTraits.HasPodman4(cluster.NodeOf(task)?.Description);
 
     private IEnumerable<Reason> UnservedUses(Service service) => SkepLabels.Of(service) is { Used.Count: > 0 } labels
         ? UsesRules.Unserved(labels, cluster.Nodes).Select(static u => new Reason { Summary = u.Problem, Mend = $"Run {u.Fix}" })
@@ -269,8 +273,8 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
                 {
                     Kind = Kind.UpdatePaused,
                     Summary = ending is null ? update.Message : $"{update.Message}: {ending.Summary}",
-                    Mend = $"{(ending is null ? "Run" : ending.Mend + " Then run")} swarmctl service update {name} with a corrected spec, "
-                        + "to restart the update.",
+                    Mend = $"{(ending is null ? "Run" : ending.Mend.TrimEnd('.') + ". Then run")} swarmctl service update {name} with a "
+                        + "corrected spec, to restart the update.",
                     FailedTaskId = ending?.FailedTaskId ?? "",
                     TaskId = failed?.Id ?? "",
                     EngineMessage = ending?.EngineMessage ?? "",

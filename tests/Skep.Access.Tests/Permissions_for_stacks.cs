@@ -159,6 +159,22 @@ public sealed class Permissions_for_stacks : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Another_team_cannot_take_the_name_of_a_secret_whose_first_version_is_removed()
+    {
+        Annotations second = Named("key.2", team: "b");
+        second.Labels[ResolvedStack.DeclaredNameLabel] = "key";
+        await _store.UpdateAsync(tx => tx.Create(new Secret { Id = "second-id", Spec = new() { Annotations = second } }));
+        var ofA = new SecretSpec { Annotations = new() { Name = "KEY", Labels = { ["team"] = "a" } } };
+
+        RpcException refusal = Assert.Throws<RpcException>(
+            () => Check(AllOfA, "Control/CreateSecret", new CreateSecretRequest { Spec = ofA }));
+
+        Assert.StartsWith("another team's stack uses the name KEY", refusal.Status.Detail);
+        Assert.Contains("another team's stack uses the name KEY", RefusalOf(AllOfA, new() { Name = "blog", Secrets = { ofA } }));
+        Check($"{AllOfA}, operator+secrets for team=b", "Control/CreateSecret", new CreateSecretRequest { Spec = ofA });
+    }
+
+    [Fact]
     public void Pruning_needs_the_permission_to_remove_each_object()
     {
         StackSpec stack = Stack(SpecOf("a", secret: "a"));

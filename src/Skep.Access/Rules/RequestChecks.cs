@@ -44,18 +44,30 @@ internal static class RequestChecks
 
     public static void CreateSecret(Caller caller, CreateSecretRequest request)
     {
-        caller.Require(Permission.Secrets, request.Spec?.Annotations, "a new secret");
-        StackNameChecks.CheckLabel(caller, Permission.Secrets, request.Spec?.Annotations);
-        if (request.Spec?.Driver is not null)
+        CheckSpec(caller, request.Spec);
+        StackNameChecks.CheckFileName<Secret>(caller, Permission.Secrets, request.Spec?.Annotations?.Name ?? "");
+    }
+
+    public static void CreateConfig(Caller caller, CreateConfigRequest request)
+    {
+        CheckSpec(caller, request.Spec);
+        StackNameChecks.CheckFileName<Config>(caller, Permission.Operate, request.Spec?.Annotations?.Name ?? "");
+    }
+
+    public static void CheckSpec(Caller caller, SecretSpec? spec)
+    {
+        caller.Require(Permission.Secrets, spec?.Annotations, "a new secret");
+        StackNameChecks.CheckLabel(caller, Permission.Secrets, spec?.Annotations);
+        if (spec?.Driver is not null)
         {
             caller.RequireEverywhere(Permission.Secrets, "a secret with a driver");
         }
     }
 
-    public static void CreateConfig(Caller caller, CreateConfigRequest request)
+    public static void CheckSpec(Caller caller, ConfigSpec? spec)
     {
-        caller.Require(Permission.Operate, request.Spec?.Annotations, "a new config");
-        StackNameChecks.CheckLabel(caller, Permission.Operate, request.Spec?.Annotations);
+        caller.Require(Permission.Operate, spec?.Annotations, "a new config");
+        StackNameChecks.CheckLabel(caller, Permission.Operate, spec?.Annotations);
     }
 
     // A node's labels can make it replace its binaries, and its role gives it the cluster's keys.

@@ -230,11 +230,19 @@ internal static class StackChecks
             case Network:
                 caller.Require<Network>(Permission.Operate, resolved.Used.Id, $"the stack's network {StackObjects.NameOf(resolved.Used)}");
                 return;
-            case Secret secret:
+            case Secret secret when resolved.Versions.Count == 0:
                 RequestChecks.CreateSecret(caller, new() { Spec = secret.Spec });
+                return;
+            case Config config when resolved.Versions.Count == 0:
+                RequestChecks.CreateConfig(caller, new() { Spec = config.Spec });
+                return;
+
+            // A later version has a numbered name, so it does not take the declared one.
+            case Secret secret:
+                RequestChecks.CheckSpec(caller, secret.Spec);
                 break;
             case Config config:
-                RequestChecks.CreateConfig(caller, new() { Spec = config.Spec });
+                RequestChecks.CheckSpec(caller, config.Spec);
                 break;
         }
         foreach (IStoreObject version in resolved.Versions)

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Stacks;
 using Skep.Store;
@@ -16,6 +17,25 @@ internal static class StackNameChecks
         if (StackLabels.StackOf(wanted) is { } stack && stack != StackLabels.StackOf(stored))
         {
             Check(caller, permission, stack);
+        }
+    }
+
+    /// <summary>
+    /// Checks the name of a new secret or config. Other stacks still use a stack's name for one after its first version is removed, so
+    /// whoever took that name would supply their data.
+    /// </summary>
+    public static void CheckFileName<T>(Caller caller, Permission permission, string name)
+        where T : class, IStoreObject
+    {
+        if (caller.Has(permission) || caller.View.ByName<T>(name) is not null)
+        {
+            return;
+        }
+        IEnumerable<T> versions = caller.View.List<T>()
+            .Where(stored => ResolvedStack.DeclaredNameOf(stored).Equals(name, StringComparison.OrdinalIgnoreCase));
+        if (versions.Any(version => !caller.Has(permission, StackObjects.AnnotationsOf(version))))
+        {
+            throw Refusal.Denied($"another team's stack uses the name {UserText.Short(name)}: choose another name");
         }
     }
 

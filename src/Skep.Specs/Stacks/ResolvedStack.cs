@@ -159,8 +159,10 @@ public sealed class ResolvedStack
         {
             return known;
         }
+        _filesOfStacks ??= _cluster.All.Where(static stored => stored is Secret or Config && StackOf(stored) is not null)
+            .ToLookup(static stored => KeyOf(stored.GetType(), DeclaredNameOf(stored)));
         IStoreObject? holder = _cluster.Find(type, name);
-        IStoreObject[] versions = [.. VersionsInAnyStack(type, name)];
+        IStoreObject[] versions = [.. _filesOfStacks[KeyOf(type, name)]];
 
         // Anyone can claim a stack and a name. But permissions go by labels, so who can set all of an object's labels controls it already.
         versions = holder is null ? versions : Array.FindAll(versions, v => LabelsOf(v).SequenceEqual(LabelsOf(holder)));
@@ -170,19 +172,6 @@ public sealed class ResolvedStack
             versions.Length == 0 || !Array.TrueForAll(versions, v => LabelsOf(v).SequenceEqual(LabelsOf(versions[0]))) ? null
             : versions.OrderBy(IsUsedByItsStack).ThenBy(NumberOf).ThenBy(static v => v.Id, StringComparer.Ordinal).Last();
     }
-
-    private IEnumerable<IStoreObject> VersionsInAnyStack(Type type, string name)
-    {
-        _filesOfStacks ??= _cluster.All.Where(static stored => stored is Secret or Config && StackOf(stored) is not null)
-            .ToLookup(static stored => KeyOf(stored.GetType(), DeclaredNameOf(stored)));
-        return _filesOfStacks[KeyOf(type, name)];
-    }
-
-    // Once the first version of a stack's secret is removed, anyone can create a secret with its name.
-    private bool WasNameTakenOver(Type type, string name) => _cluster.Named(type, name) is { } holder
-        && VersionsInAnyStack(type, name).Any(version =>
-            version.Meta?.CreatedAt?.ToDateTimeOffset() < holder.Meta?.CreatedAt?.ToDateTimeOffset()
-            && !LabelsOf(version).SequenceEqual(LabelsOf(holder)));
 
     private bool IsUsedByItsStack(IStoreObject file)
     {
@@ -294,8 +283,7 @@ public sealed class ResolvedStack
         {
             return (declared.Id, StackObjects.NameOf(declared));
         }
-        bool isAmbiguous = WasNameTakenOver(typeof(T), name);
-        if (!isAmbiguous && (CurrentVersion(typeof(T), name) ?? _cluster.Find(typeof(T), name)) is { } external)
+        if ((CurrentVersion(typeof(T), name) ?? _cluster.Find(typeof(T), name)) is { } external)
         {
             _external[external.Id] = external;
             return (external.Id, StackObjects.NameOf(external));
@@ -303,14 +291,11 @@ public sealed class ResolvedStack
         if (missing.Count < PlanLimits.MaxProblems)
         {
             string kind = typeof(T).Name.ToLowerInvariant();
-            string problem = isAmbiguous
-                ? $"is ambiguous: a stack declares it, and a newer {kind} has taken its name. Use a numbered name or an ID from "
-                    + $"swarmctl {kind} ls"
-                : $"not found: create it with swarmctl {kind} create, or declare it in the stack";
             missing.Add(new()
             {
                 Field = field,
-                Message = $"external {kind} {UserText.Short(name)} {problem}",
+                Message = $"external {kind} {UserText.Short(name)} not found: create it with swarmctl {kind} create, or declare it in "
+                    + "the stack",
                 Code = (uint)Grpc.Core.StatusCode.NotFound,
             });
         }

@@ -196,15 +196,15 @@ public sealed class A_deployment
     }
 
     [Fact]
-    public void Uses_the_current_version_of_another_stacks_secret_and_not_one_that_took_its_name()
+    public void Uses_the_current_version_of_another_stacks_secret()
     {
-        StackSpec blog = Shop.Of(Shop.Service("web")).WithSecret("");
-        blog.Secrets.Clear();
-        blog.Name = blog.Services[0].Spec.Annotations.Labels["com.docker.stack.namespace"] = "blog";
-        blog.Services[0].Spec.Annotations.Name = "blog_web";
         string Consume()
         {
-            _cluster.Succeed(blog.Clone());
+            StackSpec blog = Shop.Of(Shop.Service("web")).WithSecret("");
+            blog.Secrets.Clear();
+            blog.Name = blog.Services[0].Spec.Annotations.Labels["com.docker.stack.namespace"] = "blog";
+            blog.Services[0].Spec.Annotations.Name = "blog_web";
+            _cluster.Succeed(blog);
             return _cluster.Store.Read(static view => view.ByName<Service>("blog_web"))!.Spec.Task.Container.Secrets[0].SecretName;
         }
         string Rotate(string data)
@@ -224,10 +224,6 @@ public sealed class A_deployment
             }
         });
         Assert.Equal("shop_key.3", Consume());
-
-        Manager.Run(1);
-        Manager.Write(static tx => tx.Create(new Secret { Id = "planted", Spec = new() { Annotations = new() { Name = "shop_key" } } }));
-        Assert.StartsWith("external secret shop_key is ambiguous", Assert.Single(_cluster.Plan(blog).AllErrors()));
     }
 
     [Fact]

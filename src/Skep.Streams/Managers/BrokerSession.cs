@@ -223,7 +223,7 @@ internal sealed class BrokerSession : IDisposable
         }
         else
         {
-            await _managers.SetInitialLevelAsync(_ending.Token);
+            await _managers.SetInitialLevelAsync(start.Level, _ending.Token);
             Outcome outcome = await _managers.ProposeAsync(
                 new StreamsCommand { StartBroker = new StartBroker { NodeId = nodeId, Start = start } }, _ending.Token);
             (_broker, _epoch) = ((int)outcome.Number, outcome.Epoch);

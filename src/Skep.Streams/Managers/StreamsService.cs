@@ -286,15 +286,16 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     /// Call it before a broker registers. A new cluster's first broker can be faster than its manager's report of its level, and would
     /// then tell clients that compaction and transactions need an upgrade.
     /// </summary>
-    internal async Task SetInitialLevelAsync(CancellationToken ct)
+    internal async Task SetInitialLevelAsync(int levelOfBroker, CancellationToken ct)
     {
-        while (Metadata.Brokers.IsEmpty && LevelOfManagers() is null && Now < InitialLevelTimeout)
+        TimeSpan deadline = Now + InitialLevelTimeout;
+        while (Metadata.Brokers.IsEmpty && LevelOfManagers() is null && Now < deadline)
         {
             await Task.Delay(Period, _time, ct);
         }
 
-        int level = StreamsLevel.Wanted(Metadata, LevelOfManagers());
-        if (Metadata.Brokers.IsEmpty && level != Metadata.Level)
+        int level = Math.Min(levelOfBroker, StreamsLevel.Wanted(Metadata, LevelOfManagers()));
+        if (Metadata.Brokers.IsEmpty && level > Metadata.Level)
         {
             await ProposeAsync(new StreamsCommand { SetLevel = level }, ct);
         }

@@ -32,12 +32,13 @@ internal static class PartitionTexts
 
     private static string WhoCanLead(StreamsMetadata metadata, PartitionState state)
     {
-        int[] complete = [.. state.InSync.Union(state.Eligible).Order()];
-        if (complete.Length > 0 && complete.All(id => IsRemoved(metadata, id)))
+        // After a restore, the removed nodes are the former managers. With their state, they would run the old cluster again.
+        int[] holders = [.. state.InSync.Union(state.Eligible).Order()];
+        int[] complete = [.. holders.Where(id => !IsRemoved(metadata, id))];
+        if (holders.Length > 0 && complete.Length == 0)
         {
-            // After a restore, these are the former managers. With their state, they would run the old cluster beside the new one.
-            return $"its records are on removed nodes ({Brokers(complete)}). Join such a machine with a new state "
-                + "directory and its previous --streams-dir, or restore a backup with swarmctl streams restore --replace.";
+            return $"its records are on removed nodes ({Brokers(holders)}). Join such a machine with a new state directory and its "
+                + "previous --streams-dir, or restore a backup with swarmctl streams restore --replace.";
         }
 
         int[] awaited = [.. state.Suspect.Where(r => !metadata.IsAlive(r))];
@@ -49,13 +50,16 @@ internal static class PartitionTexts
     }
 
     private static string Unclean(StreamsMetadata metadata, Topic topic, int index) =>
-        $"As a last resort, {(topic.Partitions[index].Replicas.Any(metadata.IsAlive) ? "" : "start any broker with a replica, and ")}elect "
+        $"As a last resort, {(NeedsStart(metadata, topic.Partitions[index]) ? "start any broker with a replica, and " : "")}elect "
         + (metadata.Level >= StreamsLevel.Second ? "the live replica with the longest log" : "the first live replica")
         + $" and lose the records that it lacks: swarmctl streams elect {topic.Name} --partition {index} --unclean";
 
     private static string IfLost(StreamsMetadata metadata, Topic topic, int index) => topic.Partitions[index].Replicas.Any(metadata.IsAlive)
         ? ""
         : ". If those machines are lost, first assign the partition to other brokers with swarmctl streams reassign; it then starts empty";
+
+    private static bool NeedsStart(StreamsMetadata metadata, PartitionState state) =>
+        !state.Replicas.Any(metadata.IsAlive) && !state.Replicas.All(id => IsRemoved(metadata, id));
 
     private static bool IsRemoved(StreamsMetadata metadata, int broker) =>
         metadata.Brokers.GetValueOrDefault(broker)?.Standing == BrokerStanding.Removed;

@@ -144,7 +144,7 @@ public sealed class Findings_about_streams
         string text = Of(state).OfTopic(state.Find("other")!).Single(static f => f.Kind == "offline").Text;
 
         Assert.Contains("a new state directory and its previous --streams-dir", text, StringComparison.Ordinal);
-        Assert.DoesNotContain("Start it", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("start ", text, StringComparison.OrdinalIgnoreCase);
     }
 
     [Fact]

@@ -172,6 +172,19 @@ internal sealed class BrokerSession : IDisposable
         _ending.Dispose();
     }
 
+    // The directory would count as empty: the node would lose its own partitions, and never serve those of the other broker.
+    private void RequireOwnDirectory(Broker? known, Guid directory)
+    {
+        Broker? owner = _managers.Metadata.Brokers.Values.FirstOrDefault(b => b.Record.Directory == directory && !b.Record.IsAlive);
+        if (known is not null && owner is not null && known.Record.Directory != directory)
+        {
+            throw new RpcException(new Status(
+                StatusCode.FailedPrecondition,
+                $"this node is broker {known.Id}, but its --streams-dir belongs to broker {owner.Id}: start it with its own directory, "
+                + "and give this one to a node that has never been a broker"));
+        }
+    }
+
     // A broker whose connection broke resumes, unless it was fenced. Then it registers again, as after a crash.
     private async Task BeginAsync(string nodeId, BrokerStart start)
     {
@@ -223,6 +236,7 @@ internal sealed class BrokerSession : IDisposable
         }
         else
         {
+            RequireOwnDirectory(known, Wire.Id(start.Folder));
             await _managers.SetInitialLevelAsync(start.Level, _ending.Token);
             Outcome outcome = await _managers.ProposeAsync(
                 new StreamsCommand { StartBroker = new StartBroker { NodeId = nodeId, Start = start } }, _ending.Token);

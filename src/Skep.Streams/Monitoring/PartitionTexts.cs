@@ -38,7 +38,8 @@ internal static class PartitionTexts
         if (holders.Length > 0 && complete.Length == 0)
         {
             return $"its records are on removed nodes ({Brokers(holders)}). Join such a machine with a new state directory and its "
-                + "previous --streams-dir, or restore a backup with swarmctl streams restore --replace.";
+                + "previous --streams-dir. Keep the old state directory: by default, the records are in its directory streams. "
+                + "Or restore a backup with swarmctl streams restore --replace.";
         }
 
         int[] awaited = [.. state.Suspect.Where(r => !metadata.IsAlive(r))];

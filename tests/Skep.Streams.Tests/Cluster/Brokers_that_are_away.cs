@@ -11,6 +11,28 @@ public sealed class Brokers_that_are_away
 {
     private const int Seeds = 10;
 
+    [Fact]
+    public void One_with_the_directory_of_another_is_refused_and_both_keep_their_records() => SimulatedCluster.ForSeeds(Seeds, 2, cluster =>
+    {
+        ModelPartition[] partitions = [cluster.Create([1]), cluster.Create([2])];
+        Array.ForEach(partitions, static partition => partition.Write(5));
+
+        SwapDisks();
+
+        Assert.All(cluster.Brokers, broker => Assert.False(cluster.Managers.Metadata.IsAlive(broker.Id)));
+        SwapDisks();
+        Array.ForEach(partitions, static partition => partition.CheckAllReplicas());
+
+        void SwapDisks()
+        {
+            Array.ForEach(cluster.Brokers, static broker => broker.Kill());
+            cluster.Scheduler.Run(10);
+            (cluster[1].Disk, cluster[2].Disk) = (cluster[2].Disk, cluster[1].Disk);
+            Array.ForEach(cluster.Brokers, static broker => broker.Start());
+            cluster.Scheduler.Run(10);
+        }
+    });
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

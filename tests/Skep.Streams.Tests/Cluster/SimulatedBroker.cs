@@ -16,7 +16,7 @@ internal sealed class SimulatedBroker(SimulatedCluster cluster, int id)
 
     public string Machine { get; } = $"broker {id}";
 
-    public SimulatedDisk Disk { get; } = new();
+    public SimulatedDisk Disk { get; set; } = new();
 
     public SimulatedProcess Process { get; private set; } = null!;
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
@@ -26,12 +25,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     /// <summary>The Raft group for consumer groups, their offsets and transactions.</summary>
     public const ulong CoordinatorGroupId = 4;
 
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan HeartbeatPeriod = TimeSpan.FromMilliseconds(400);
-    private static readonly TimeSpan MaxTickGap = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SpreadTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan InitialLevelTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ExpiryPeriod = TimeSpan.FromMinutes(10);
 
     private readonly StreamsMachine _machine = new();
     private readonly GroupTable _groupTable = new();
@@ -42,10 +36,6 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private readonly AssignedGroupCalls _assignedGroupCalls;
     private readonly QuotaCalls _quotas;
     private readonly BrokerWatch _watch = new();
-    private readonly HashSet<BrokerSession> _sessions = [];
-
-    // A broker that reconnects has two sessions for a while. This is the one that it last used.
-    private readonly ConcurrentDictionary<int, BrokerSession> _latestSessions = [];
     private readonly Lock _gate = new();
     private readonly TimeProvider _time;
     private readonly Func<ServerCallContext, string> _nodeOf;
@@ -54,13 +44,6 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
     private readonly ITimer _ticker;
     private readonly long _start;
     private MetadataLog? _log;
-    private TimeSpan _lastTick;
-    private TimeSpan _lastHeartbeat;
-    private int _isTicking;
-    private ulong _term;
-    private TimeSpan _ledSince;
-    private bool _isMissing;
-    private TimeSpan _lastExpiry;
 
     /// <param name="nodeOf">Returns the calling node.</param>
     /// <param name="isReached">
@@ -157,76 +140,11 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         return backup;
     }
 
-    public override async Task Serve(
-        IAsyncStreamReader<BrokerMessage> requestStream, IServerStreamWriter<ManagersMessage> responseStream, ServerCallContext context)
-    {
-        if (_log?.Status() is not { IsReady: true })
-        {
-            throw new RpcException(new Status(StatusCode.Unavailable, "this manager is not the leader for streams; try again"));
-        }
-
-        using var session = new BrokerSession(this, _time, context.CancellationToken);
-        lock (_gate)
-        {
-            _sessions.Add(session);
-        }
-
-        try
-        {
-            await session.RunAsync(_nodeOf(context), requestStream, responseStream);
-        }
-        catch (Exception e) when (e is OperationCanceledException or IOException or NotLeaderException or ProposalLostException
-            or LogFullException or ObjectDisposedException)
-        {
-            throw new RpcException(new Status(StatusCode.Unavailable, $"the broker's session ended: {e.Message}"));
-        }
-        finally
-        {
-            lock (_gate)
-            {
-                _sessions.Remove(session);
-            }
-        }
-    }
-
     public async ValueTask DisposeAsync()
     {
         await _ticker.DisposeAsync();
         Transactions.Stop();
         EndSessions();
-    }
-
-    internal void Connect(int broker, long epoch, BrokerSession session)
-    {
-        lock (_gate)
-        {
-            _watch.Connect(broker, epoch, session, Now);
-        }
-    }
-
-    internal void Hear(int broker, long epoch, BrokerSession session)
-    {
-        lock (_gate)
-        {
-            _watch.Hear(broker, epoch, session, Now);
-            _latestSessions[broker] = session;
-        }
-    }
-
-    internal void Lose(int broker, long epoch, BrokerSession session)
-    {
-        lock (_gate)
-        {
-            _watch.Lose(broker, epoch, session, Now);
-            _latestSessions.TryRemove(KeyValuePair.Create(broker, session));
-        }
-    }
-
-    internal void Measure(int broker, long epoch, BrokerDisk disk)
-    {
-        Reports.Put(broker, epoch, disk);
-        Rates.Note(broker, disk.HighWatermarks);
-        Mover.Measure(broker, disk);
     }
 
     internal Action Follow(Action<StreamsRecords> follower, Action<StreamsMetadata> begin) => _machine.Follow(follower, begin);
@@ -282,25 +200,6 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         return response;
     }
 
-    /// <summary>
-    /// Call it before a broker registers. A new cluster's first broker can be faster than its manager's report of its level, and would
-    /// then tell clients that compaction and transactions need an upgrade.
-    /// </summary>
-    internal async Task SetInitialLevelAsync(int levelOfBroker, CancellationToken ct)
-    {
-        TimeSpan deadline = Now + InitialLevelTimeout;
-        while (Metadata.Brokers.IsEmpty && LevelOfManagers() is null && Now < deadline)
-        {
-            await Task.Delay(Period, _time, ct);
-        }
-
-        int level = Math.Min(levelOfBroker, StreamsLevel.Wanted(Metadata, LevelOfManagers()));
-        if (Metadata.Brokers.IsEmpty && level > Metadata.Level)
-        {
-            await ProposeAsync(new StreamsCommand { SetLevel = level }, ct);
-        }
-    }
-
     /// <summary>What a broker of 0.3.0 would ignore or refuse; null if the cluster uses nothing of that kind.</summary>
     internal string? FindUseOfFourthLevel() => Metadata switch
     {
@@ -315,151 +214,12 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         _ => null,
     };
 
-    /// <summary>Null if the broker does not respond.</summary>
-    internal async Task<CopiedRecords?> CopyAsync(int broker, CopyRecords request, CancellationToken ct) =>
-        _latestSessions.GetValueOrDefault(broker) is { } session ? await session.CopyAsync(request, ct) : null;
-
     // A client can commit any number.
     private long HighestCommitted(PartitionId partition) => _groupTable.Groups.Values
         .Select(group => group.Offsets.GetValueOrDefault(partition)?.Offset ?? 0)
         .Where(static offset => offset <= Api.VolumeBackups.MaxSkippedOffsets).Append(0).Max();
 
     private async Task<long> TakeProducerIdAsync() => (await ProposeAsync(new StreamsCommand { TakeProducerIds = 1 }, default)).Number;
-
-    private void Tick()
-    {
-        // Heartbeats do not wait for a tick that takes long.
-        if (Now - _lastHeartbeat >= HeartbeatPeriod && _log!.Status().IsReady)
-        {
-            _lastHeartbeat = Now;
-            Array.ForEach(Sessions(), static s => s.SendHeartbeat());
-        }
-
-        if (Interlocked.Exchange(ref _isTicking, 1) != 0)
-        {
-            return;
-        }
-
-        try
-        {
-            Lead();
-        }
-        catch (Exception e)
-        {
-            LogTickFailed(_logger, e);
-        }
-        finally
-        {
-            Volatile.Write(ref _isTicking, 0);
-        }
-    }
-
-    private void Lead()
-    {
-        Groups.Tick();
-        Transactions.Tick(Now);
-        if (_log!.Status() is not { IsReady: true } status)
-        {
-            EndSessions();
-            return;
-        }
-
-        (int Broker, long Epoch)[] missing;
-        lock (_gate)
-        {
-            if (_term != status.Term)
-            {
-                (_term, _ledSince) = (status.Term, Now);
-                _watch.Clear();
-                Mover.Clear();
-                Reports.Clear();
-            }
-
-            if (Now - _lastTick > MaxTickGap)
-            {
-                // This manager was paused or starved, so it cannot tell who else was silent.
-                _watch.ResetTimeouts(Now);
-            }
-
-            _lastTick = Now;
-            missing = _isMissing ? [] : [.. _watch.Missing(_machine.Current, SeemsGone, Now)];
-            _isMissing |= missing.Length > 0;
-        }
-
-        if (missing.Length > 0)
-        {
-            _ = FenceAsync(missing);
-        }
-
-        Mover.Tick(_machine.Current, Now);
-        if (Now - _lastExpiry > ExpiryPeriod)
-        {
-            _lastExpiry = Now;
-            _ = Groups.ExpireAsync();
-        }
-    }
-
-    // Brokers on workers connect through any manager. If all managers are up, the broker itself is gone.
-    private bool SeemsGone(string nodeId) =>
-        _isReached(nodeId) is { } isReached ? !isReached : Now - _ledSince > BrokerWatch.MaxSilence && _isReached("") == true;
-
-    private async Task FenceAsync((int Broker, long Epoch)[] missing)
-    {
-        try
-        {
-            foreach ((int broker, long epoch) in missing)
-            {
-                LogFenced(_logger, broker, _machine.Current.Brokers[broker].NodeId);
-                await ProposeAsync(new StreamsCommand { Miss = new BrokerEpoch { Broker = broker, Epoch = epoch } }, default);
-            }
-        }
-        catch (Exception e) when (e is NotLeaderException or ProposalLostException or LogFullException or ObjectDisposedException)
-        {
-            // The next leader reaches the same decision.
-        }
-        finally
-        {
-            lock (_gate)
-            {
-                _isMissing = false;
-            }
-        }
-    }
-
-    private void EndSessions() => Array.ForEach(Sessions(), static s => s.End());
-
-    private BrokerSession[] Sessions()
-    {
-        lock (_gate)
-        {
-            return [.. _sessions];
-        }
-    }
-
-    // The brokers report their logs as soon as they learn that a partition has no leader.
-    private async Task<StreamsCommand?> ElectLongestAsync(Guid topic, int index)
-    {
-        for (TimeSpan end = Now + BrokerWatch.MaxSilence; Now < end && Metadata.Find(topic) is { } known;)
-        {
-            if (Reports.ElectLongest(Metadata, known, index) is { } command)
-            {
-                return command;
-            }
-
-            await Task.Delay(Period, _time);
-        }
-
-        return null;
-    }
-
-    [LoggerMessage(EventId = 2603, Level = LogLevel.Error, Message = "Unexpected error in the streams controller loop; continuing")]
-    private static partial void LogTickFailed(ILogger logger, Exception error);
-
-    [LoggerMessage(
-        EventId = 2601,
-        Level = LogLevel.Warning,
-        Message = "Broker {Broker} on node {Node} does not respond: electing new leaders for its partitions")]
-    private static partial void LogFenced(ILogger logger, int broker, string node);
 
     [LoggerMessage(EventId = 2602, Level = LogLevel.Error, Message = "A Kafka request with API key {ApiKey} failed")]
     private static partial void LogFailed(ILogger logger, int apiKey, Exception error);

@@ -40,6 +40,7 @@ internal sealed class StreamsOnManager : IManagerService
             node.Logs)
         {
             LevelOfManagers = new ManagerLevels(node.Store).Lowest,
+            IsAllowedAsBroker = id => IsAllowedAsBroker(node.Store.Store, id),
             NameOfNode = id => NameOf(node.Store.Store, id),
         };
         _metrics = new ManagerMetrics(
@@ -102,6 +103,9 @@ internal sealed class StreamsOnManager : IManagerService
         view => view.Get<Docker.Swarmkit.V1.Node>(nodeId) is { } node
             ? node.Spec?.Availability == NodeSpec.Types.Availability.Drain ? BrokerStanding.Drained : BrokerStanding.Active
             : view.Count<Docker.Swarmkit.V1.Node>() == 0 ? null : BrokerStanding.Removed);
+
+    private static bool IsAllowedAsBroker(ClusterStore store, string nodeId) =>
+        store.Read(view => view.Get<Docker.Swarmkit.V1.Node>(nodeId)) is { } node && StreamsLabel.IsAllowed(node);
 
     private static string NameOf(ClusterStore store, string nodeId) =>
         store.Read(view => view.Get<Docker.Swarmkit.V1.Node>(nodeId)) is { } node ? ObjectNames.Of(node) : nodeId;

@@ -48,7 +48,7 @@ internal sealed class BrokerSession : IDisposable
     /// <summary>Serves the broker until it goes away.</summary>
     /// <param name="from">Its messages.</param>
     /// <param name="to">Receives the managers' messages.</param>
-    /// <exception cref="RpcException">The first message is not a start message.</exception>
+    /// <exception cref="RpcException">The first message is not a start message, or the broker is refused.</exception>
     public async Task RunAsync(string nodeId, IAsyncStreamReader<BrokerMessage> from, IServerStreamWriter<ManagersMessage> to)
     {
         if (!await from.MoveNext(_ending.Token) || from.Current.Start is not { } start)
@@ -172,59 +172,15 @@ internal sealed class BrokerSession : IDisposable
         _ending.Dispose();
     }
 
-    // The directory would count as empty: the node would lose its own partitions, and never serve those of the other broker.
-    private void RequireOwnDirectory(Broker? known, Guid directory)
-    {
-        Broker? owner = _managers.Metadata.Brokers.Values.FirstOrDefault(b => b.Record.Directory == directory && !b.Record.IsAlive);
-        if (known is not null && owner is not null && known.Record.Directory != directory)
-        {
-            throw new RpcException(new Status(
-                StatusCode.FailedPrecondition,
-                $"this node is broker {known.Id}, but its --streams-dir belongs to broker {owner.Id}: start it with its own directory, "
-                + "and give this one to a node that has never been a broker"));
-        }
-    }
-
     // A broker whose connection broke resumes, unless it was fenced. Then it registers again, as after a crash.
     private async Task BeginAsync(string nodeId, BrokerStart start)
     {
+        _managers.Admit(nodeId, start);
         Broker? known = _managers.Metadata.Brokers.Values.FirstOrDefault(b => b.NodeId == nodeId);
-        if (start.Level < StreamsLevel.Second && _managers.Metadata.Defaults.Given.Count > 0)
-        {
-            throw new RpcException(new Status(
-                StatusCode.FailedPrecondition,
-                "this broker would ignore the cluster's streams defaults, and delete records too early: upgrade Skep on this node"));
-        }
-
-        if (start.Level < StreamsLevel.Third && !_managers.Metadata.Mirrors.ByName.IsEmpty)
-        {
-            throw new RpcException(new Status(
-                StatusCode.FailedPrecondition, "this broker would accept writes to mirrored topics: upgrade Skep on this node"));
-        }
-
-        if (start.Level < StreamsLevel.Third && !_managers.Transactions.Table.All.IsEmpty)
-        {
-            throw new RpcException(new Status(
-                StatusCode.FailedPrecondition, "this broker would serve the records of aborted transactions: upgrade Skep on this node"));
-        }
-
-        if (start.Level < StreamsLevel.Third && _managers.Metadata.Topics.Values.Any(static t => t.Settings.Log.Compaction is not null))
-        {
-            throw new RpcException(new Status(
-                StatusCode.FailedPrecondition, "this broker would delete the records of compacted topics: upgrade Skep on this node"));
-        }
-
-        if (start.Level < StreamsLevel.Fourth && _managers.FindUseOfFourthLevel() is { } feature)
-        {
-            throw new RpcException(new Status(
-                StatusCode.FailedPrecondition, $"the cluster uses {feature}, which this broker lacks: upgrade Skep on this node"));
-        }
-
-        if (start.HasFailed)
+        if (start.HasFailed && known is not null)
         {
             // It stays connected, so that the status can show its faults.
-            (_broker, _epoch, _isStopping) = known is not null ? (known.Id, known.Record.Epoch, true)
-                : throw new RpcException(new Status(StatusCode.FailedPrecondition, "the broker's disk failed before it was registered"));
+            (_broker, _epoch, _isStopping) = (known.Id, known.Record.Epoch, true);
             if (known.Record.IsAlive)
             {
                 await ProposeAsync(new StreamsCommand { Miss = new BrokerEpoch { Broker = _broker, Epoch = _epoch } });
@@ -236,7 +192,6 @@ internal sealed class BrokerSession : IDisposable
         }
         else
         {
-            RequireOwnDirectory(known, Wire.Id(start.Folder));
             await _managers.SetInitialLevelAsync(start.Level, _ending.Token);
             Outcome outcome = await _managers.ProposeAsync(
                 new StreamsCommand { StartBroker = new StartBroker { NodeId = nodeId, Start = start } }, _ending.Token);

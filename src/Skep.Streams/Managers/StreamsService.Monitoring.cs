@@ -26,6 +26,7 @@ public sealed partial class StreamsService
     /// <summary>What is wrong with brokers and partitions now.</summary>
     internal StreamsFindings Findings() => new(Metadata, IsLeading ? ReportedFaults : null, NameOfNode)
     {
+        Refusals = _refused.Current(Now),
         OfMirrors = MirrorFindings,
         OfTransactions = topic => TransactionFindings.Of(Transactions.InProgress(), Metadata, topic, Transactions.NowMs),
     };

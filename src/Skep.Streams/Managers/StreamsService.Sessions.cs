@@ -15,6 +15,10 @@ public sealed partial class StreamsService
 
     // A broker that reconnects has two sessions for a while. This is the one that it last used.
     private readonly ConcurrentDictionary<int, BrokerSession> _latestSessions = [];
+    private readonly RefusedBrokers _refused = new();
+
+    /// <summary>Returns whether the node with an ID may register a new broker while access is closed.</summary>
+    public required Func<string, bool> IsAllowedAsBroker { get; init; }
 
     public override async Task Serve(
         IAsyncStreamReader<BrokerMessage> requestStream, IServerStreamWriter<ManagersMessage> responseStream, ServerCallContext context)
@@ -46,6 +50,18 @@ public sealed partial class StreamsService
                 _sessions.Remove(session);
             }
         }
+    }
+
+    /// <exception cref="RpcException">The broker is refused.</exception>
+    internal void Admit(string nodeId, BrokerStart start)
+    {
+        if (new BrokerAdmission(Metadata, Coordinator).WhyRefused(nodeId, IsAllowedAsBroker(nodeId), start) is { } reason)
+        {
+            _refused.Add(nodeId, reason, Now);
+            throw new RpcException(new Status(StatusCode.FailedPrecondition, reason));
+        }
+
+        _refused.Remove(nodeId);
     }
 
     internal void Connect(int broker, long epoch, BrokerSession session)

@@ -8,7 +8,6 @@ using Skep.Streams.Groups;
 using Skep.Streams.Metadata;
 using Skep.Streams.Monitoring;
 using Skep.Streams.Storage;
-using Skep.Streams.Transactions;
 using Skep.V1;
 
 namespace Skep.Streams.Managers;
@@ -199,20 +198,6 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         response.Index = _groupTable.Current.Index;
         return response;
     }
-
-    /// <summary>What a broker of 0.3.0 would ignore or refuse; null if the cluster uses nothing of that kind.</summary>
-    internal string? FindUseOfFourthLevel() => Metadata switch
-    {
-        { Quotas.ByEntity.IsEmpty: false } => "quotas",
-        { Defaults: var defaults } when defaults.Given.Keys.FirstOrDefault(ClusterDefaults.NeedsFourthLevel) is { } name => name,
-        { Topics: var topics } when topics.Values.Any(static t => t.IsReplaced || RestoreRules.IsStaged(t.Name)) => "restored topics",
-        { Topics: var topics } when topics.Values.Any(static t => t.Partitions.Any(static p => p.MinNextOffset > 0)) => "skipped offsets",
-        { Mirrors: var mirrors } when mirrors.ByName.Values.Any(static m => m.Spec.Source.AllowsPlainWithoutTls) => "--sasl-plain-insecure",
-        _ when Groups.Stored.Values.Any(static group => group.State?.AssignedMembers.Count > 0) => "group.protocol=consumer",
-        _ when Transactions.Table.All.Values.Any(static id => id.Ended is not null || id.Open?.IsVersion2 == true) =>
-            "transaction version 2",
-        _ => null,
-    };
 
     // A client can commit any number.
     private long HighestCommitted(PartitionId partition) => _groupTable.Groups.Values

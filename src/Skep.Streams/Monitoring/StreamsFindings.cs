@@ -19,11 +19,14 @@ internal sealed class StreamsFindings(
     /// <summary>The same for transactions.</summary>
     public Func<Topic?, IEnumerable<(string Kind, string Text)>> OfTransactions { get; init; } = static _ => [];
 
+    /// <summary>Why the managers refuse the brokers of some nodes, by node ID.</summary>
+    public Dictionary<string, string> Refusals { get; init; } = [];
+
     /// <summary>The counts of the whole cluster, and a few findings of each kind.</summary>
     public StreamsStatus OfCluster()
     {
         StreamsStatus status = ClusterCounts.Of(metadata);
-        if (metadata.Brokers.Count > 0)
+        if (metadata.Brokers.Count > 0 || Refusals.Count > 0)
         {
             Found[] found = [.. Find([.. metadata.Brokers.Values], only: null)];
             status.Findings.AddRange(Limit(found, MaxPerKindOfCluster));
@@ -96,7 +99,8 @@ internal sealed class StreamsFindings(
             .Concat(OfMirrors(only).Select(static f => new Found(f.Kind, () => f.Text) { IsFault = true }))
             .Concat(Unreachable(brokers))
             .Concat(brokers.SelectMany(b => Faults(b, brokers, only)))
-            .Concat(Partitions(topics, namesTopic: only is null));
+            .Concat(Partitions(topics, namesTopic: only is null))
+            .Concat(only is null ? Unregistered() : []);
     }
 
     private IEnumerable<Found> Unknown(Broker[] brokers) => faultsOf is null
@@ -111,12 +115,17 @@ internal sealed class StreamsFindings(
 
     private IEnumerable<Found> Unreachable(Broker[] brokers) => brokers
         .Where(b => ClusterCounts.IsUnreachable(b) && !Has(b.Id, Kind.DiskFailed))
-        .Select(b => new Found("unreachable_broker", () =>
-            $"Broker {NameOf(b)} does not respond{(b.Standing == BrokerStanding.Lost ? " and is presumed lost" : "")}. Check that swarmd "
-            + $"runs there and reaches the managers. If the node is permanently gone, remove it: swarmctl node rm --force {b.NodeId}")
-        {
-            Broker = b.Id,
-        });
+        .Select(b => new Found("unreachable_broker", () => WhyUnreachable(b)) { Broker = b.Id });
+
+    private string WhyUnreachable(Broker broker) => Refusals.TryGetValue(broker.NodeId, out string? reason)
+        ? $"Broker {NameOf(broker)} is refused by the managers: {reason}"
+        : $"Broker {NameOf(broker)} does not respond{(broker.Standing == BrokerStanding.Lost ? " and is presumed lost" : "")}. Check that "
+            + "swarmd runs there and reaches the managers. If the node is permanently gone, remove it: "
+            + $"swarmctl node rm --force {broker.NodeId}";
+
+    private IEnumerable<Found> Unregistered() => Refusals.Keys
+        .Except(metadata.Brokers.Values.Select(static b => b.NodeId)).Order(StringComparer.Ordinal)
+        .Select(node => new Found("refused_broker", () => $"Node {nameOfNode(node)} cannot register its broker: {Refusals[node]}"));
 
     private IEnumerable<Found> Faults(Broker broker, Broker[] brokers, Topic? only)
     {

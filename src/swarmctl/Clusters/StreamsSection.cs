@@ -15,7 +15,7 @@ internal static class StreamsSection
         try
         {
             StreamsStatus status = await streams.StatusAsync(new(), cancellationToken: ct);
-            return status.Brokers > 0 ? status : null;
+            return status.Brokers > 0 || status.Findings.Count > 0 ? status : null;
         }
         catch (RpcException e) when (!ct.IsCancellationRequested)
         {

@@ -20,6 +20,10 @@ public sealed class Brokers_that_are_away
         SwapDisks();
 
         Assert.All(cluster.Brokers, broker => Assert.False(cluster.Managers.Metadata.IsAlive(broker.Id)));
+        Assert.StartsWith(
+            "Broker 1 (broker 1) is refused by the managers: this node is broker 1, but its --streams-dir belongs to broker 2",
+            cluster.Managers.Leader.Service.Findings().OfCluster().Findings[0].Text,
+            StringComparison.Ordinal);
         SwapDisks();
         Array.ForEach(partitions, static partition => partition.CheckAllReplicas());
 

@@ -41,6 +41,9 @@ internal sealed class SimulatedManagers
 
     public TimeSpan CommitTime { get; set; } = TimeSpan.FromMilliseconds(3);
 
+    /// <summary>The machines that an administrator has allowed to become brokers.</summary>
+    public HashSet<string> Allowed { get; } = [];
+
     /// <summary>How many commands the log has.</summary>
     public int Commands => _log.Count;
 
@@ -83,6 +86,7 @@ internal sealed class SimulatedManagers
                 static () => "cluster", static call => call.Peer, node => node.Length == 0 ? group.Processes.All(static p => p.Runs) : null,
                 static _ => BrokerStanding.Active, TimeSpan.FromMinutes(10), Process.Time, group._logs(machine))
             {
+                IsAllowedAsBroker = group.Allowed.Contains,
                 LevelOfManagers = () => group._hasReportedLevel ? StreamsLevel.Supported : null,
             };
             Service.Start(

@@ -5,7 +5,7 @@ using Skep.Api;
 namespace Skep.Specs.Patterns;
 
 /// <summary>A user's regular expression, which is matched against lines in bounded time and memory. Thread-safe.</summary>
-internal sealed class LinePattern
+public sealed class LinePattern
 {
     private const string IgnoreCase = "(?i)";
 

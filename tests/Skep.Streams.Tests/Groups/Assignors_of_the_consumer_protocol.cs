@@ -48,11 +48,35 @@ public sealed class Assignors_of_the_consumer_protocol
     [InlineData(@"\Qa.b\E", "a-b", false)]
     [InlineData("(?P<name>a+)", "aa", true)]
     [InlineData("[a-z]+-[0-9]", "eu-1", true)]
+    [InlineData(@"(^shop\..*)|(^orders-\d+$)", "orders-12", true)]
+    [InlineData(@"[\w.-]+\.events", "shop-eu.events", true)]
+    [InlineData("(?i)SHOP-.*", "shop-eu", true)]
+    [InlineData("[[:alpha:]]+", "a", null)]
+    [InlineData("(a{1000}){1000}", "a", null)]
     [InlineData("[a-z-[w]]", "a", null)]
     [InlineData("a)|(.*", "b", null)]
     [InlineData(@"(a)\1", "aa", null)]
     public void Match_whole_names_as_RE2_does(string pattern, string topic, bool? matches) =>
         Assert.Equal(matches, TopicPattern.Parse(pattern)?.IsMatch(topic));
+
+    [Theory]
+    [InlineData(TopicPattern.MaxGroups, true)]
+    [InlineData(TopicPattern.MaxGroups + 1, null)]
+    public void Limit_the_groups_of_a_pattern(int depth, bool? matches) =>
+        Assert.Equal(matches, TopicPattern.Parse($"{new string('(', depth)}a{new string(')', depth)}")?.IsMatch("a"));
+
+    [Fact]
+    public void Match_a_pattern_with_very_many_states_in_little_memory()
+    {
+        const long MaxBytes = 32 << 20;
+        string name = new Random(1).GetString("ab", 249);
+        long before = GC.GetAllocatedBytesForCurrentThread();
+
+        bool? matches = TopicPattern.Parse("(.*a.{0,40}){40}c?")?.IsMatch(name);
+
+        Assert.True(matches);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, MaxBytes);
+    }
 
     private static (Assignee[] Members, Dictionary<Guid, int> Partitions) AnyGroup(Random random)
     {

@@ -27,7 +27,8 @@ internal static class HeartbeatCheck
         return request.SubscribedTopicRegex is { Length: > 0 } pattern && TopicPattern.Parse(pattern) is null
             ? Error(
                 KafkaError.InvalidRegularExpression,
-                $"expected a regular expression of up to {TopicPattern.MaxLength} characters in RE2's syntax, without POSIX classes")
+                $"expected a regular expression of up to {TopicPattern.MaxLength} characters and {TopicPattern.MaxGroups} groups in RE2's "
+                + "syntax, without POSIX classes, large repetitions, or flags other than a leading (?i)")
             : null;
     }
 

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Skep.Streams.Access;
 using Skep.Streams.Metadata;
 using Skep.V1;
@@ -9,7 +8,7 @@ namespace Skep.Streams.Groups.Assigned;
 internal sealed class Subscriptions
 {
     private StreamsMetadata _metadata = StreamsMetadata.Empty;
-    private Dictionary<Key, Resolved> _resolved = [];
+    private Dictionary<Key, HashSet<Guid>> _resolved = [];
 
     /// <summary>The partition count of each subscribed topic, as of the last <see cref="Resolve"/>.</summary>
     public Dictionary<Guid, int> Partitions { get; private set; } = [];
@@ -24,7 +23,7 @@ internal sealed class Subscriptions
         _metadata = now;
         if (!ReferenceEquals(before.Names, now.Names) || !ReferenceEquals(before.Access, now.Access))
         {
-            _resolved = _resolved.ToDictionary(static known => known.Key, static known => known.Value with { Topics = null });
+            _resolved = [];
             return true;
         }
 
@@ -35,43 +34,36 @@ internal sealed class Subscriptions
     /// <summary>The topics of each member. Members with the same subscription share a set.</summary>
     public List<IReadOnlySet<Guid>> Resolve(IEnumerable<AssignedMemberState> members)
     {
-        Dictionary<Key, Resolved> used = [];
+        Dictionary<Key, HashSet<Guid>> used = [];
         List<IReadOnlySet<Guid>> topics = [];
         foreach (AssignedMemberState member in members)
         {
             // Only a pattern depends on who asks.
             Caller caller = member.Pattern.Length > 0 ? new(member.User, member.ClientHost.TrimStart('/')) : default;
             var key = new Key(string.Join(',', member.Topics), member.Pattern, caller);
-            used[key] = used.GetValueOrDefault(key) ?? Resolve(key, member.Topics);
-            topics.Add(used[key].Topics!);
+            used[key] = used.GetValueOrDefault(key) ?? _resolved.GetValueOrDefault(key) ?? Resolve(key, member.Topics);
+            topics.Add(used[key]);
         }
 
         _resolved = used;
-        Partitions = used.Values.SelectMany(static r => r.Topics!).Distinct().ToDictionary(static id => id, CountOf);
+        Partitions = used.Values.SelectMany(static ids => ids).Distinct().ToDictionary(static id => id, CountOf);
         return topics;
     }
 
     private int CountOf(Guid topic) => _metadata.Topics[topic].Partitions.Length;
 
-    private Resolved Resolve(Key key, IEnumerable<string> names)
+    // The automaton is not kept: each of a group's members may have another one.
+    private HashSet<Guid> Resolve(Key key, IEnumerable<string> names)
     {
-        Resolved known = _resolved.GetValueOrDefault(key) ?? new(key.Pattern.Length > 0 ? TopicPattern.Parse(key.Pattern) : null, null);
-        if (known.Topics is not null)
-        {
-            return known;
-        }
-
-        if (known.Pattern is { } pattern)
+        if (key.Pattern.Length > 0 && TopicPattern.Parse(key.Pattern) is { } pattern)
         {
             CallerPermissions permissions = _metadata.Access.Of(key.Caller);
             names = names.Concat(_metadata.Names.Keys.Where(
                 name => pattern.IsMatch(name) && permissions.Allow(StreamsOperation.Describe, StreamsResource.Topic, name)));
         }
 
-        return known with { Topics = [.. names.Select(_metadata.Find).OfType<Topic>().Select(static topic => topic.Id)] };
+        return [.. names.Select(_metadata.Find).OfType<Topic>().Select(static topic => topic.Id)];
     }
 
     private readonly record struct Key(string Names, string Pattern, Caller Caller);
-
-    private sealed record Resolved(Regex? Pattern, HashSet<Guid>? Topics);
 }

@@ -1,39 +1,41 @@
 using System.Text.RegularExpressions;
+using Skep.Specs.Patterns;
 
 namespace Skep.Streams.Groups.Assigned;
 
-/// <summary>The regular expression of a subscription. Clients write RE2, which matches in linear time, as this does.</summary>
+/// <summary>The regular expression of a subscription. Clients write RE2, which matches in bounded time and memory, as this does.</summary>
 internal static partial class TopicPattern
 {
     public const int MaxLength = 4_096;
 
-    private const RegexOptions Options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant;
+    /// <summary>Parsing takes stack for each nested group.</summary>
+    public const int MaxGroups = 500;
 
-    /// <summary>An expression that matches whole names; null if the pattern is invalid.</summary>
-    public static Regex? Parse(string pattern)
+    private const string IgnoreCase = "(?i)";
+
+    /// <summary>An expression that matches whole names; null if the pattern is invalid. Its cache can grow to a few megabytes.</summary>
+    public static LinePattern? Parse(string pattern)
     {
-        // .NET would read a POSIX class such as [[:alpha:]] as a set of letters and colons, and [a-z-[w]] as a subtraction.
-        if (pattern.Length > MaxLength || pattern.Contains("[:", StringComparison.Ordinal) || Subtraction().IsMatch(pattern))
+        if (pattern.Length > MaxLength || pattern.AsSpan().Count('(') > MaxGroups)
         {
             return null;
         }
 
-        string translated = Quoted().Replace(pattern, static quoted => Regex.Escape(quoted.Groups[1].Value))
+        bool ignoresCase = pattern.StartsWith(IgnoreCase, StringComparison.Ordinal);
+        string body = ignoresCase ? pattern[IgnoreCase.Length..] : pattern;
+        string translated = Quoted().Replace(body, static quoted => Regex.Escape(quoted.Groups[1].Value))
             .Replace("(?P<", "(?<", StringComparison.Ordinal);
         try
         {
             // Alone first, so that a stray parenthesis cannot close the group around it.
             _ = new Regex(translated, RegexOptions.CultureInvariant);
-            return new Regex($@"\A(?:{translated})\z", Options);
+            return new LinePattern($@"\A(?:{translated})\z", ignoresCase);
         }
-        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        catch (Exception e) when (e is RegexParseException or FormatException)
         {
             return null;
         }
     }
-
-    [GeneratedRegex(@"\[[^\]]*-\[")]
-    private static partial Regex Subtraction();
 
     // What Java's Pattern.quote writes.
     [GeneratedRegex(@"\\Q(.*?)(?:\\E|\z)")]

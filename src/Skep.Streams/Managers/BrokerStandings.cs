@@ -44,7 +44,9 @@ internal sealed class BrokerStandings(Func<string, BrokerStanding?> ofNode, Time
                 _wishes[broker.Id] = wish = (wanted, now);
             }
 
-            if (wanted != broker.Standing && now - wish.Since >= Doubt)
+            // A broker that is back must be active before the balancer sees it, or its replicas would move away.
+            bool isCertain = wanted == BrokerStanding.Active || now - wish.Since >= Doubt;
+            if (wanted != broker.Standing && isCertain)
             {
                 commands.Add(new StreamsCommand { Standing = new ChangeStanding { Broker = broker.Id, Standing = wanted } });
             }

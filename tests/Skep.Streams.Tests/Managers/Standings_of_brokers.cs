@@ -87,6 +87,21 @@ public sealed class Standings_of_brokers
         Assert.Equal([2], _managers.State.Brokers.Keys);
     }
 
+    [Fact]
+    public void Make_a_removed_broker_active_as_soon_as_a_new_node_has_its_directory()
+    {
+        _managers.Create("a", 1, [1]);
+        _nodes["node 1"] = BrokerStanding.Removed;
+        _managers.Miss(1);
+        Pass(10);
+
+        _managers.Start("node 3", 1, _managers.EpochOf(1));
+        _managers.Serve(1);
+        Look();
+
+        Assert.Equal(BrokerStanding.Active, StandingOf(1));
+    }
+
     private BrokerStanding StandingOf(int broker) => _managers.State.Brokers[broker].Standing;
 
     private void Pass(double seconds)

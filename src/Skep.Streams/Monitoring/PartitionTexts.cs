@@ -42,12 +42,33 @@ internal static class PartitionTexts
                 + "Or restore a backup with swarmctl streams restore --replace.";
         }
 
-        int[] awaited = [.. state.Suspect.Where(r => !metadata.IsAlive(r))];
-        return complete.Length == 1 ? $"only broker {complete[0]} is known to have all acknowledged records, and it is down. Start it."
-            : complete.Length > 1 ? $"{Brokers(complete)} have all acknowledged records, and they are down. Start any one of them."
-            : state.Suspect.IsEmpty ? "the last in-sync replica came back without its data, so no replica is known to be complete."
-            : $"{Brokers([.. state.Suspect])} may have lost the last records. The one with the longest log is elected "
-                + (awaited.Length > 0 ? $"once all of them are up: start {Brokers(awaited)}." : "as soon as they have reported.");
+        return complete switch
+        {
+            [var only] => $"only broker {only} is known to have all acknowledged records, and it is down. Start it.",
+            [_, ..] => $"{Brokers(complete)} have all acknowledged records, and they are down. Start any one of them.",
+            _ when state.Suspect.IsEmpty => "the last in-sync replica came back without its data, so no replica is known to be complete.",
+            _ => $"{Brokers([.. state.Suspect])} may have lost the last records. The one with the longest log is elected "
+                + WhenSuspectsAreUp(metadata, state),
+        };
+    }
+
+    private static string WhenSuspectsAreUp(StreamsMetadata metadata, PartitionState state)
+    {
+        int[] down = [.. state.Suspect.Where(r => !metadata.IsAlive(r))];
+        int[] removed = [.. down.Where(r => IsRemoved(metadata, r))];
+        int[] startable = [.. down.Except(removed)];
+        List<string> steps = [];
+        if (startable.Length > 0)
+        {
+            steps.Add($"start {Brokers(startable)}");
+        }
+
+        if (removed.Length > 0)
+        {
+            steps.Add($"join each removed node ({Brokers(removed)}) with a new state directory and its previous --streams-dir");
+        }
+
+        return steps.Count == 0 ? "as soon as they have reported." : $"once all of them are up: {string.Join(", and ", steps)}.";
     }
 
     private static string Unclean(StreamsMetadata metadata, Topic topic, int index) =>

@@ -150,14 +150,26 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
         {
             foreach (BrokerState broker in moves.Brokers.Where(b => b.Standing != "Active" && partition.ReplicaNodes.Contains(b.Id)))
             {
-                yield return $"{where} has a replica on broker {broker.Id}, which is {broker.Standing.ToLowerInvariant()}. It will be "
-                    + "queued for reassignment once a broker without a replica has enough free space.";
+                yield return $"{where} has a replica on broker {broker.Id}, which is {broker.Standing.ToLowerInvariant()}. "
+                    + WhenItMoves(partition, moves);
             }
         }
         foreach (int missing in partition.ReplicaNodes.Except(partition.IsrNodes).Except(added))
         {
             yield return $"{where} has an out-of-sync replica on broker {missing}, {WhyNotInSync(partition, missing, moves)}.";
         }
+    }
+
+    private static string WhenItMoves(MetadataPartition partition, TopicMoves moves)
+    {
+        if (partition.LeaderId < 0)
+        {
+            return "It cannot move until the partition has a leader to copy from.";
+        }
+        return moves.Brokers.Any(b => b is { Standing: "Active", IsAlive: true } && !partition.ReplicaNodes.Contains(b.Id))
+            ? "It is queued for reassignment, which needs a broker with enough free space and fewer than four moves in progress."
+            : "It cannot move, because no other active broker is without a replica: add a broker, or choose fewer replicas with "
+                + "swarmctl streams reassign.";
     }
 
     // Managers of an earlier version have no eligible replicas, and elect the first live one.

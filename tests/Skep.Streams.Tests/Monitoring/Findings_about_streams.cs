@@ -148,6 +148,21 @@ public sealed class Findings_about_streams
     }
 
     [Fact]
+    public void A_suspect_replica_on_a_removed_node_is_not_to_be_started_either()
+    {
+        _managers.Miss(2);
+        _managers.Miss(3);
+        Topic orders = _managers.State.Find("orders")!;
+        PartitionState offline = orders.Partitions[0] with { Leader = PartitionState.NoLeader, InSync = [], Suspect = [1, 2, 3] };
+        Broker removed = _managers.State.Brokers[3] with { Standing = BrokerStanding.Removed };
+        StreamsMetadata state = _managers.State.With(new() { Records = { orders.ToRecord(0, offline), removed.ToRecord() } });
+
+        string text = Of(state).OfTopic(state.Find("orders")!).Single(static f => f.Kind == "offline").Text;
+
+        Assert.Contains("start broker 2, and join each removed node (broker 3) with a new state directory", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Ten_thousand_offline_partitions_take_a_few_lines()
     {
         _managers.Create("wide", 3, [.. Enumerable.Repeat<int[]>([4], 9_999)]);

@@ -71,6 +71,19 @@ public sealed class Reasons_about_a_topic : IDisposable
         Assert.Contains($"\"state\":\"{state}\"", await RunAsync("brokers", "--format", "json"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false, true, "It cannot move until the partition has a leader")]
+    [InlineData(true, false, "It cannot move, because no other active broker is without a replica")]
+    [InlineData(true, true, "It is queued for reassignment")]
+    public async Task Name_what_keeps_a_replica_on_a_drained_broker(bool hasLeader, bool isOtherAlive, string reason)
+    {
+        _partition.HasLeader = hasLeader;
+        _managers.Brokers =
+            [new() { Id = 1, Standing = "Drained", IsAlive = true }, new() { Id = 2, Standing = "Active", IsAlive = isOtherAlive }];
+
+        Assert.Contains($"on broker 1, which is drained. {reason}", await RunAsync("why", "orders"), StringComparison.Ordinal);
+    }
+
     private async Task<string> RunAsync(params string[] args)
     {
         using var output = new StringWriter();

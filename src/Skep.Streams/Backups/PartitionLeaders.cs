@@ -33,7 +33,8 @@ internal sealed class PartitionLeaders(StreamsService streams, TimeProvider time
         {
             ct.ThrowIfCancellationRequested();
             Topic topic = streams.Metadata.Find(partition.Topic) ?? throw new TopicDeletedException();
-            CopiedRecords? response = await streams.CopyAsync(topic.Partitions[partition.Index].Leader, request, ct);
+            int leader = topic.Partitions[partition.Index].Leader;
+            CopiedRecords? response = await streams.CopyAsync(leader, request, ct);
             if (response?.Error == KafkaError.OffsetOutOfRange || (response?.Error == 0 && isDone?.Invoke(response) != false))
             {
                 return response;
@@ -42,7 +43,7 @@ internal sealed class PartitionLeaders(StreamsService streams, TimeProvider time
             string name = $"partition {RestoreRules.FinalName(topic.Name)}-{partition.Index}";
             if (response?.Error == KafkaError.InvalidRecord || (response?.Error == KafkaError.StorageError && request.Append is not null))
             {
-                throw new IOException($"{name}: {response.Message}");
+                throw new IOException($"{name} on {NameOf(leader)}: {response.Message}");
             }
 
             if (time.GetElapsedTime(started) > MaxWait)
@@ -64,12 +65,16 @@ internal sealed class PartitionLeaders(StreamsService streams, TimeProvider time
 
             long free = Math.Min(reported.FreeBytes, _freeBytes.GetValueOrDefault(broker, long.MaxValue)) - bytes;
             _freeBytes[broker] = free;
-            if ((reported with { FreeBytes = free }).WhyNoRestore(broker) is { } reason)
+            if ((reported with { FreeBytes = free }).WhyNoRestore(NameOf(broker)) is { } reason)
             {
                 throw new IOException(reason);
             }
         }
     }
+
+    private string NameOf(int broker) => streams.Metadata.Brokers.TryGetValue(broker, out Broker? known)
+        ? $"broker {broker} ({streams.NameOfNode(known.NodeId)})"
+        : $"broker {broker}";
 
     private static string ReasonOf(CopiedRecords? response) => response switch
     {

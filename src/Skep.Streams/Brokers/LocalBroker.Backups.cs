@@ -61,7 +61,7 @@ internal sealed partial class LocalBroker
     private string? WhyNoSpace(long bytes)
     {
         DiskCapacity disk = _directory.Space.MeasureNow();
-        return (disk with { FreeBytes = disk.FreeBytes - bytes }).WhyNoRestore(Self?.Id ?? 0);
+        return (disk with { FreeBytes = disk.FreeBytes - bytes }).WhyNoRestore("the broker");
     }
 
     private void Respond(long id, CopiedRecords response)

@@ -15,8 +15,9 @@ internal readonly record struct DiskCapacity(long TotalBytes, long FreeBytes)
     private long LowBytes => Math.Max(TotalBytes / 20, MarginBytes + (MarginBytes / 8));
 
     /// <summary>Why a restore must stop before it leaves this much space; null if it may continue.</summary>
-    public string? WhyNoRestore(int broker) => IsLow
-        ? $"broker {broker} has too little free space: {LowBytes >> 20} of its {TotalBytes >> 20} MiB must stay free for other topics; "
+    /// <param name="broker">The subject of the sentence.</param>
+    public string? WhyNoRestore(string broker) => IsLow
+        ? $"{broker} has too little free space: {LowBytes >> 20} of its {TotalBytes >> 20} MiB must stay free for other topics; "
             + "add space, or restore fewer topics"
         : null;
 

@@ -76,7 +76,7 @@ public sealed class A_restore_of_topics
 
         IOException failure = Assert.Throws<IOException>(() => cluster.Restore(backup, new() { Prefix = "copy-" }));
 
-        Assert.StartsWith("broker 2 has too little free space", failure.Message);
+        Assert.StartsWith("broker 2 (broker 2) has too little free space", failure.Message);
     });
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class A_restore_of_topics
 
         IOException failure = Assert.Throws<IOException>(() => cluster.Restore(backup, new() { Prefix = "copy-" }));
 
-        Assert.Matches($@"^partition copy-{Topic}-0: broker \d has too little free space", failure.Message);
+        Assert.Matches($@"^partition copy-{Topic}-0 on broker \d \(broker \d\): the broker has too little free space", failure.Message);
         Assert.Equal(0, cluster.ClientOf(1).Produce(Topic, Batches.Of("more")).Result().ErrorCode);
     });
 

@@ -60,7 +60,7 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
             broker.Faults.Resolve(gone, now.Any(n => n.From < gone.To && gone.From < n.To) ? null
                 : broker.Find(replica.Id) != replica ? "this broker no longer has the replica"
                 : gone.To <= replica.Start || gone.From >= replica.End ? "they were deleted"
-                : "they were copied from another replica");
+                : "they were repaired");
         }
 
         foreach (FaultKey fault in now.Except(before))
@@ -105,9 +105,30 @@ internal sealed class RangeRepair(LocalBroker broker, CancellationToken stopping
         using var outgoing = Outgoing.Defer();
         foreach (MissingRange range in ranges)
         {
+            if (outcome == MissingState.Lost)
+            {
+                RestoreAbortMarkers(replica, state.LeaderEpoch, range);
+            }
+
             // A verdict is kept until another attempt has reached all live replicas.
             MissingState next = outcome == MissingState.Repairing && range.State == MissingState.Lost ? range.State : outcome;
             replica.SetMissing(range with { State = next, RetryAt = broker.Now + PauseAfter(next) });
+        }
+    }
+
+    private void RestoreAbortMarkers(Replica replica, int leaderEpoch, MissingRange range)
+    {
+        try
+        {
+            replica.RestoreAbortMarkers(leaderEpoch, range);
+        }
+        catch (IOException)
+        {
+            // The disk reports its own fault. The range stays reported as lost, and is tried again.
+        }
+        catch (Exception e)
+        {
+            broker.Faults.Unexpected("the repair of abort markers", e);
         }
     }
 

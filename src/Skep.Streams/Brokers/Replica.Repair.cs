@@ -72,6 +72,13 @@ internal sealed partial class Replica
                     return new Records(KafkaError.UnknownLeaderEpoch);
                 }
 
+                if (_log.RecreateAbortMarkers(from, Math.Min(to, SkipMissing(from))) is [var marker, ..])
+                {
+                    byte[] rented = ArrayPool<byte>.Shared.Rent(marker.Length);
+                    marker.CopyTo(rented, 0);
+                    return new Records(0, Buffer: rented, Length: marker.Length);
+                }
+
                 from = SkipMissing(from);
                 if (from >= Math.Min(to, End))
                 {
@@ -106,6 +113,16 @@ internal sealed partial class Replica
         {
             _isUsed = true;
             return MatchedState?.LeaderEpoch == leaderEpoch ? WhileWatchingFitness(records, static (log, r) => log.Repair(r)) : null;
+        }
+    }
+
+    /// <summary>Stores the abort markers that this replica knows of, in a range that no other replica has.</summary>
+    /// <exception cref="IOException">The disk is full or has failed.</exception>
+    public void RestoreAbortMarkers(int leaderEpoch, MissingRange range)
+    {
+        lock (_log.Gate)
+        {
+            Array.ForEach(_log.RecreateAbortMarkers(range.From, range.To), marker => Repair(leaderEpoch, marker));
         }
     }
 

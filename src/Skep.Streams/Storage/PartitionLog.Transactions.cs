@@ -49,6 +49,30 @@ internal sealed partial class PartitionLog
         return next > offset;
     }
 
+    /// <summary>
+    /// Builds the abort markers that are missing within some offsets from the index, if their transactions begin before the gap. Without
+    /// them, an index that is built from this log would let the producer's next marker commit the aborted records.
+    /// </summary>
+    /// <returns>Batches, in the order of their offsets.</returns>
+    public byte[][] RecreateAbortMarkers(long from, long to) =>
+    [
+        .. _missing.Where(gap => gap.From < to && from < gap.To)
+            .SelectMany(gap => Transactions.Aborted.Within(gap.From, gap.From).Where(aborted => aborted.MarkerOffset < gap.To))
+            .Where(aborted => from <= aborted.MarkerOffset && aborted.MarkerOffset < to)
+            .OrderBy(static aborted => aborted.MarkerOffset)
+            .Select(RecreateMarker),
+    ];
+
+    // The epochs and the number matter only in a producer's latest marker.
+    private byte[] RecreateMarker(AbortedRange aborted)
+    {
+        LoggedMarker logged = Producers.MarkerAt(aborted.ProducerId, aborted.MarkerOffset) ?? default;
+        var marker = new TransactionMarker(aborted.ProducerId, logged.Epoch, IsCommit: false, logged.CoordinatorEpoch, logged.Number);
+        byte[] batch = marker.ToBatch(logged.Timestamp);
+        RecordBatch.SetPlace(batch, aborted.MarkerOffset, Epochs.Before(aborted.MarkerOffset + 1));
+        return batch;
+    }
+
     // Committed markers are truncated only after an unclean election.
     private void DoubtTransactions(long truncatedAt)
     {

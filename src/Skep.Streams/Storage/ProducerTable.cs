@@ -53,6 +53,10 @@ internal sealed class ProducerTable
 
     public LoggedMarker? LastMarker(long producer) => Find(producer)?.LastMarker;
 
+    /// <summary>A producer's marker at an offset; null unless it is among its latest.</summary>
+    public LoggedMarker? MarkerAt(long producer, long offset) =>
+        Find(producer)?.Markers.Where(m => m.Offset == offset).Cast<LoggedMarker?>().FirstOrDefault();
+
     /// <summary>Whether a new replica needs the batch or marker at an offset to recognize what its producer sends again.</summary>
     public bool Needs(long producer, long offset) =>
         Find(producer) is { } known && (known.LastMarker?.Offset == offset || known.Batches.Exists(b => b.Offset == offset));

@@ -236,6 +236,51 @@ public sealed class A_transaction
         Assert.Equal(
             error, new SimulatedProducer(cluster, new string('x', length)) { TimeoutMs = timeoutMs }.Do(static p => p.InitAsync())));
 
+    [Fact]
+    public void Stays_aborted_on_a_new_replica_if_its_marker_is_corrupt_on_all_others() => WithOpen((cluster, producer) =>
+    {
+        Succeed(producer, static p => p.EndAsync(commit: false));
+        Write(producer, "second", offset: 2);
+        Succeed(producer, static p => p.EndAsync(commit: true));
+        cluster.Scheduler.Run(2);
+        cluster[3].Kill();
+        cluster[3].Disk.Files = new();
+        foreach (SimulatedBroker broker in cluster.Brokers[..2])
+        {
+            string segment = broker.Segments()[0];
+            RecordBatch.TryRead(broker.Disk.Files.Content(segment), out RecordBatch aborted);
+            broker.Flip(segment, aborted.Bytes.Length + RecordBatch.HeaderBytes);
+        }
+
+        cluster.Heal();
+        cluster.Scheduler.Run(10);
+        cluster.Partitions[0].Move(3);
+        cluster.Until("the new replica leads", () => cluster.Partitions[0].State is { Leader: 3, IsMoving: false });
+
+        Assert.Equal(["second"], new CommittedReader(cluster, 0).ReadToEnd());
+    });
+
+    [Fact]
+    public void Gets_its_abort_marker_back_if_no_replica_has_it() => SimulatedCluster.ForSeeds(1, brokers: 1, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1]);
+        var producer = new SimulatedProducer(cluster, "a");
+        Succeed(producer, static p => p.InitAsync());
+        Write(producer, "first", offset: 1);
+        Succeed(producer, static p => p.EndAsync(commit: false));
+        Write(producer, "second", offset: 2);
+        Succeed(producer, static p => p.EndAsync(commit: true));
+        cluster.Scheduler.Run(2);
+        string segment = cluster[1].Segments()[0];
+        RecordBatch.TryRead(cluster[1].Disk.Files.Content(segment), out RecordBatch aborted);
+
+        cluster[1].Flip(segment, aborted.Bytes.Length + RecordBatch.HeaderBytes);
+        cluster.Scheduler.Run(60);
+        cluster[1].Broker!.Data.Get(partition.Id).Transactions.MarkStale(0);
+
+        Assert.Equal(["second"], new CommittedReader(cluster, 0).ReadToEnd());
+    });
+
     private static void WithOpen(Action<SimulatedCluster, SimulatedProducer> test) => SimulatedCluster.ForSeeds(1, brokers: 3, cluster =>
     {
         cluster.Create([1, 2, 3]);

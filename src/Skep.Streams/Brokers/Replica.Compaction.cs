@@ -18,6 +18,9 @@ internal sealed partial class Replica
     // The leader that this log has been copied from since it was empty.
     private (int LeaderEpoch, long PurgedBefore)? _copiedFrom;
 
+    // Whether another replica's repair waits for this one's next round.
+    private bool _delaysRepair;
+
     public bool IsCompacted => Settings.Log.Compaction is not null;
 
     /// <summary>Lets tombstones expire, and begins a round if one is due.</summary>
@@ -48,12 +51,19 @@ internal sealed partial class Replica
             }
 
             long purgeable = Math.Min(_purgeableBefore, progress.ExpiredBefore);
-            settings = isRetry ? settings with { MinDirtyRatio = 0 } : settings;
+            settings = isRetry || _delaysRepair ? settings with { MinDirtyRatio = 0 } : settings;
+            if (_delaysRepair && _log.End.Segment < progress.PurgedBefore)
+            {
+                // The last segment has tombstones that the others have removed, so it must be closed.
+                settings = settings with { MaxLagMs = 0 };
+            }
+
             if (_log.PrepareCompaction(settings, purgeable) is not { } limit)
             {
                 return null;
             }
 
+            _delaysRepair = false;
             _compactsBefore = Math.Max(_compactsBefore, limit);
             return new CompactionRound(_log, limit, purgeable);
         }
@@ -64,6 +74,11 @@ internal sealed partial class Replica
         _purgeableBefore = purgeableBefore;
         _log.Compaction.PurgedBefore = Math.Max(_log.Compaction.PurgedBefore, Math.Min(purgedBefore, End));
     }
+
+    // An old copy of a disk still has values whose tombstones the other replicas have removed, so it must be compacted before it repairs
+    // them. A log that awaits a repair itself cannot be compacted, and two such logs would wait for each other.
+    private bool MayHaveDeletedKeys(long from) =>
+        IsCompacted && Math.Max(from, _log.Compaction.CleanBefore) < _log.Compaction.PurgedBefore && !_log.AwaitsRepair;
 
     // Such a log lacks committed records, so no election relies on it.
     private bool MayMissTombstones(in LeaderResponse leader)

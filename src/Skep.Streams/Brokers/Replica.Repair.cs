@@ -85,6 +85,12 @@ internal sealed partial class Replica
                     return new Records(0);
                 }
 
+                if (MayHaveDeletedKeys(from))
+                {
+                    _delaysRepair = true;
+                    return new Records(KafkaError.StorageError);
+                }
+
                 _isUsed = true;
                 reading = Begin(from, Math.Min(to, End));
             }

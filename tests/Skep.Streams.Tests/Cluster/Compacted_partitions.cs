@@ -80,6 +80,33 @@ public sealed class Compacted_partitions
         Assert.Empty(keyed.Read(3)!);
     });
 
+    [Fact]
+    public void Get_no_deleted_key_back_by_a_repair_from_such_a_replica() => SimulatedCluster.ForSeeds(2, brokers: 2, cluster =>
+    {
+        var keyed = new KeyedPartition(cluster, [1, 2], ("cleanup.policy", "delete"));
+        keyed.Work(30);
+        keyed.DeleteAllKeys();
+        cluster[2].Kill();
+        SectorDisk uncompacted = cluster[2].Disk.Files.Copy();
+        cluster.Heal();
+        Set(cluster, keyed, "cleanup.policy", "compact");
+        keyed.CheckAllReplicas();
+        Set(cluster, keyed, "min.compaction.lag.ms", "3600000");
+        Set(cluster, keyed, "max.compaction.lag.ms", "86400000");
+        cluster[2].Kill();
+        cluster[2].Disk.Files = uncompacted;
+        cluster.Heal();
+        cluster.Scheduler.Run(10);
+
+        cluster[1].Flip(cluster[1].Segments()[0], 30);
+        cluster.Until("it is found", () => cluster[1].Broker!.Faults.Total(Kind.CorruptRecords) > 0, seconds: 60);
+        cluster.Scheduler.Run(5);
+        Set(cluster, keyed, "min.compaction.lag.ms", "0");
+
+        keyed.CheckAllReplicas();
+        Assert.Empty(keyed.Read(1)!);
+    });
+
     [Theory]
     [InlineData("min.compaction.lag.ms", true)]
     [InlineData("delete.retention.ms", false)]

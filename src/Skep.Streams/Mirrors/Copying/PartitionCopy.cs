@@ -143,7 +143,15 @@ internal sealed class PartitionCopy(CopyAssignment assignment, LocalBroker broke
 
             RecordBatch.TryRead(last.Buffer.AsSpan(0, last.Length), out RecordBatch batch);
             LastEpoch = MirroredBatches.SourceEpochOf(batch);
+            bool isFromClient = MirroredBatches.IsFromClient(batch);
             ArrayPool<byte>.Shared.Return(last.Buffer);
+            if (isFromClient)
+            {
+                // Following the source would mix its records with these, and delete these when the source's start passes them.
+                Fail("clients have written to the copy, so the cluster was restored from a backup from before the promotion; "
+                    + "run swarmctl streams mirror promote --force again");
+                return false;
+            }
         }
 
         (_end, _previousEnd, FetchOffset, _step) = (end, end, end, LastEpoch < 0 ? CopyStep.Fetch : CopyStep.Validate);

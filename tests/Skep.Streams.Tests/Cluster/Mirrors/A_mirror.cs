@@ -1,5 +1,7 @@
 using Skep.Kafka;
 using Skep.Streams.Metadata;
+using Skep.Streams.Sending;
+using Skep.Streams.Tests.Brokers;
 using Skep.V1;
 using static Skep.Streams.Tests.Cluster.Mirrors.SimulatedMirror;
 
@@ -85,6 +87,29 @@ public sealed class A_mirror
         m.Promote();
 
         Assert.Equal(9, m.Offset()!.Offset);
+    });
+
+    // A cluster's backup from before a promotion has the mirror, and the brokers have the records that were written since.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Neither_continues_nor_deletes_records_that_clients_have_written(bool isIdempotent) => Run(m =>
+    {
+        m.CopyTen();
+        byte[] batch = isIdempotent ? Batches.Numbered(7, 0, 0, "local") : Batches.Of("local");
+        m.Cluster[m.Copy.Partitions[0].Leader].Process.Run(() =>
+        {
+            using var outgoing = Outgoing.Defer();
+            m.Leader()!.Append(batch, acks: -1, TimeSpan.MaxValue, new Write());
+        });
+        m.Cluster.Scheduler.Run(3);
+
+        m.Orders.Write(5);
+        m.Orders.Write(5);
+        m.Orders.Start = 15;
+        m.Names("mirror_stalled", "clients have written to the copy");
+
+        Assert.Equal((0L, 11L), (m.Leader()!.Start, m.Leader()!.End));
     });
 
     [Fact]

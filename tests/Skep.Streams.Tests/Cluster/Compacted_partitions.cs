@@ -98,7 +98,8 @@ public sealed class Compacted_partitions
         cluster.Heal();
         cluster.Scheduler.Run(10);
 
-        cluster[1].Flip(cluster[1].Segments()[0], 30);
+        cluster[1].Disk.Files.Spoil(
+            cluster[1].Segments()[0], static bytes => [.. new byte[bytes.Length / 2], .. bytes[(bytes.Length / 2)..]]);
         cluster.Until("it is found", () => cluster[1].Broker!.Faults.Total(Kind.CorruptRecords) > 0, seconds: 60);
         cluster.Scheduler.Run(5);
         Set(cluster, keyed, "min.compaction.lag.ms", "0");

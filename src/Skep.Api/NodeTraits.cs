@@ -30,7 +30,9 @@ public static class NodeTraits
 
     /// <summary>Whether the engine is Podman 4, whose API may not show that <c>podman stop</c> has ended a container.</summary>
     public static bool HasPodman4(NodeDescription? description) =>
-        HasPodman(description) && description!.Engine.EngineVersion.StartsWith("4.", StringComparison.Ordinal);
+        HasPodman(description) && IsVersion4(description!.Engine.EngineVersion);
+
+    public static bool IsVersion4(string engineVersion) => engineVersion.StartsWith("4.", StringComparison.Ordinal);
 
     /// <summary>Whether the node has announced a shutdown of its machine, and so takes no tasks.</summary>
     public static bool IsShuttingDown(NodeDescription? description) => description?.Engine?.Labels.ContainsKey(ShutdownLabel) == true;

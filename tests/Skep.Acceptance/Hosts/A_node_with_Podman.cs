@@ -5,7 +5,7 @@ using Skep.TestEngine;
 
 namespace Skep.Acceptance.Hosts;
 
-/// <summary>Podman 5 on node-2.</summary>
+/// <summary>Podman 5 on node-2, unless a test names another version.</summary>
 [Needs("podman", "netavark")]
 public sealed class A_node_with_Podman
 {
@@ -84,5 +84,27 @@ public sealed class A_node_with_Podman
 
         Task UntilFailedAsync(string job, string error) => c.UntilAsync($"the {job} job has failed", async () =>
             (await c.Skep.TasksAsync(job)).Any(task => task.Status.Err.Contains(error, StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Fails_a_job_that_Podman_4_has_stopped_and_still_stops_one_gracefully_itself()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        LanNode node = await c.JoinAsync(await c.AddMachineAsync("node-2", EngineBuild.Of("/usr/bin/podman")));
+        foreach (string job in (string[])["stopped", "drained"])
+        {
+            await c.Skep.OkAsync(
+                "service", "create", "--detach", "--name", job, "--mode=replicated-job", "--restart-condition=none", node.Only,
+                EchoServer.Image, "sh", "-c", "trap 'echo caught; exit 0' TERM; echo ready; sleep 100000 & wait");
+            await c.UntilPrintsAsync("RUNNING", "service", "ps", job);
+            await c.UntilPrintsAsync("ready", "service", "logs", job);
+        }
+
+        string container = Assert.Single(await c.Skep.TasksAsync("stopped")).Status.Container.ContainerId;
+        await node.Machine.Engine.SendAsync(HttpMethod.Post, $"/containers/{container}/stop?t=30");
+
+        await c.UntilPrintsAsync(@"stopped \(0/1\) is failing", "cluster", "status");
+        await c.Skep.OkAsync("node", "drain", "node-2", "--deadline=0");
+        await c.UntilPrintsAsync("caught", "service", "logs", "drained");
     }
 }

@@ -98,24 +98,26 @@ public sealed class All_views_of_a_service
     }
 
     [Theory]
-    [InlineData("4.3.1", true)]
-    [InlineData("5.4.2", false)]
-    public async Task Say_that_Podman_4_cannot_tell_a_finished_job_from_a_stopped_one(string version, bool isDoubted)
+    [InlineData("4.3.1", false, State.Failing)]
+    [InlineData("4.3.1", true, State.Complete)]
+    [InlineData("5.4.2", false, State.Complete)]
+    public async Task Doubt_the_late_exit_of_a_server_on_Podman_4(string version, bool isJob, State state)
     {
         var c = new RolloutCluster();
-        c.Manager.FateOf = static _ => Fate.CompletesAfter(5);
+        c.Manager.FateOf = static _ => Fate.CompletesAfter(1_000);
         foreach (string id in (string[])["n1", "n2", "n3"])
         {
             c.Manager.Change(id, node => node.Description.Engine.EngineVersion = version);
             c.Manager.Change(id, static node => node.Description.Engine.Labels[NodeTraits.PodmanLabel] = "true");
+            c.Manager.Change(id, static node => node.Description.Engine.Labels[SkepMark.EngineLabel] = "0.4.0");
         }
-        c.Stacks.Start(Shop.Of(Shop.Job("it")));
+        c.Stacks.Start(Shop.Of(isJob ? Shop.Job("it") : Shop.Service("it").With(static s => s.Task.Restart = Policy(Restart.OnFailure))));
 
-        c.Run(10);
+        c.Run(1_005);
 
         ServiceExplanation why = (await c.Stacks.Why.WhyService(new() { Service = "shop_it" }, StackCluster.Call)).Service;
-        Assert.Equal(isDoubted, why.Reasons.Any(static reason => reason.Summary.EndsWith("podman stop", StringComparison.Ordinal)));
-        Assert.Equal(Deployment.Types.State.Succeeded, c.Stacks.Deployment.State);
+        Assert.Equal(state, Assert.Single(c.Stacks.Get().Services).State);
+        Assert.Equal(state == State.Failing, why.Reasons.Any(static r => r.Summary.EndsWith("podman stop", StringComparison.Ordinal)));
     }
 
     [Theory]

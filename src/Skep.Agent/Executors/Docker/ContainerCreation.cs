@@ -111,7 +111,8 @@ internal sealed class ContainerCreation(
 
         bool lacksRotation = services.LogRotation.AddIfMissing(request.HostConfig!, container.HostConfig!);
         bool hasSplitCheck = await services.Engine.IsPodmanAsync(ct) && PodmanRequest.EncodeHealthCheckIfSplit(request, container);
-        return lacksRotation || hasSplitCheck;
+        bool mayHideStop = await services.Engine.IsPodman4Async(ct) && PodmanStopSignal.MoveToLabel(task, request, container);
+        return lacksRotation || hasSplitCheck || mayHideStop;
     }
 
     private async Task<ContainerInspectResponse> CreateAsync(CreateContainerParameters request, string? pulled, CancellationToken ct)

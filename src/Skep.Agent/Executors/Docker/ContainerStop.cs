@@ -1,5 +1,6 @@
 using System.Net;
 using Docker.DotNet.Models;
+using Skep.Agent.Executors.Docker.Podman;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -54,7 +55,7 @@ internal sealed class ContainerStop(string name, string taskId, ContainerWatch w
 
     private async Task RunAsync()
     {
-        if (await watch.InspectAsync(CancellationToken.None) is not { WasStarted: true, HasEnded: false })
+        if (await watch.InspectAsync(CancellationToken.None) is not { WasStarted: true, HasEnded: false } running)
         {
             return;
         }
@@ -63,29 +64,31 @@ internal sealed class ContainerStop(string name, string taskId, ContainerWatch w
         {
             await WaitOutAsync(requestedAt + Grace);
         }
+        else if (PodmanStopSignal.FindIn(running.Container) is { } signal)
+        {
+            await RequestAsync($"kill?signal={Uri.EscapeDataString(signal)}", EngineClient.RequestTimeout);
+            await WaitOutAsync(services.Options.Time.GetUtcNow() + Grace);
+        }
         else
         {
-            await RequestAsync();
+            TimeSpan whole = WholeSeconds(Grace);
+            await RequestAsync($"stop?t={whole.TotalSeconds}", whole + EngineClient.RequestTimeout);
         }
 
         watch.Invalidate();
         services.StopMarks.Remove(taskId);
     }
 
-    private async Task RequestAsync()
+    private async Task RequestAsync(string action, TimeSpan timeout)
     {
         services.StopMarks.Set(taskId, services.Options.Time.GetUtcNow());
-        TimeSpan whole = WholeSeconds(Grace);
         try
         {
-            await services.Engine.PostAsync(
-                $"/containers/{Uri.EscapeDataString(name)}/stop?t={whole.TotalSeconds}",
-                whole + EngineClient.RequestTimeout,
-                CancellationToken.None);
+            await services.Engine.PostAsync($"/containers/{Uri.EscapeDataString(name)}/{action}", timeout, CancellationToken.None);
         }
-        catch (EngineException e) when (e.StatusCode == HttpStatusCode.NotFound)
+        catch (EngineException e) when (e.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict)
         {
-            // The container was removed meanwhile.
+            // The container has exited or was removed meanwhile.
         }
         catch (Exception e) when (!MayHaveArrived(e))
         {

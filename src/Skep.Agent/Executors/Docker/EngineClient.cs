@@ -59,6 +59,9 @@ internal sealed class EngineClient : IDisposable
 
     public async Task<bool> IsPodmanAsync(CancellationToken ct) => (await ReachAsync(ct)).IsPodman;
 
+    /// <inheritdoc cref="NodeTraits.HasPodman4"/>
+    public async Task<bool> IsPodman4Async(CancellationToken ct) => (await ReachAsync(ct)).IsPodman4;
+
     /// <summary>Sends a request; the number of these requests at the same time is limited.</summary>
     public async Task<T> CallAsync<T>(
         Func<DockerClient, CancellationToken, Task<T>> request, CancellationToken ct, TimeSpan? timeout = null)
@@ -325,7 +328,7 @@ internal sealed class EngineClient : IDisposable
 
             Version version = theirs < Newest ? theirs : Newest;
             bool isPodman = reported.Components?.Any(static component => component.Name == "Podman Engine") == true;
-            return _session = new Session(Build(version), version, isPodman);
+            return _session = new Session(Build(version), version, isPodman, isPodman && NodeTraits.IsVersion4(reported.Version));
         }
         finally
         {
@@ -341,5 +344,5 @@ internal sealed class EngineClient : IDisposable
             .WithTransportOptions(_transport, new EngineTransport.None()).Build();
     }
 
-    private sealed record Session(DockerClient Client, Version Version, bool IsPodman);
+    private sealed record Session(DockerClient Client, Version Version, bool IsPodman, bool IsPodman4);
 }

@@ -109,7 +109,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     private IEnumerable<Reason> UncertainExits(Service service) =>
         from slot in cluster.HealthOf(service).View.Slots
         where slot.Task.Observed() == TaskState.Complete && slot.State != SlotState.Restarting
-        where TaskErrors.IsUncertainExit(slot.Task.Status) || RanOnPodman4(slot.Task)
+        where TaskErrors.IsUncertainExit(slot.Task.Status)
             || (!service.Spec.IsJob() && !ProgressView.TellsWhyItEnded(slot.Task, cluster.NodeOf(slot.Task)))
         select OfUncertainExit(service, slot.Task);
 

@@ -37,6 +37,9 @@ internal sealed class FakeEngine : IAsyncDisposable
     /// <summary>What it warns of when it makes a container.</summary>
     public string[] Warnings { get; set; } = [];
 
+    /// <summary>The version of Podman that it claims to be; null for Docker.</summary>
+    public string? Podman { get; set; }
+
     /// <summary>Changes what it makes of a request.</summary>
     public Action<JsonObject> Making { get; set; } = _ => { };
 
@@ -124,7 +127,9 @@ internal sealed class FakeEngine : IAsyncDisposable
         });
         server.UseRouting();
         string at = "/v" + _version;
-        server.MapGet("/version", () => Json($$"""{"ApiVersion":"{{_version}}","MinAPIVersion":"1.12"}"""));
+        server.MapGet("/version", () => Json(Podman is null
+            ? $$"""{"ApiVersion":"{{_version}}","MinAPIVersion":"1.12"}"""
+            : $$"""{"ApiVersion":"{{_version}}","Version":"{{Podman}}","Components":[{"Name":"Podman Engine"}]}"""));
         server.MapGet(at + "/events", EventsAsync);
         server.MapPost(at + "/images/create", () => Note("pull", Json("{}")));
         server.MapPost(at + "/containers/create", CreateAsync);

@@ -121,6 +121,43 @@ public sealed class All_views_of_a_service
     }
 
     [Theory]
+    [InlineData("0.3.0", true)]
+    [InlineData("0.4.0", false)]
+    public async Task Say_that_the_node_of_a_complete_job_cannot_tell_it_from_a_stopped_one(string release, bool isDoubted)
+    {
+        var c = new RolloutCluster();
+        foreach (string id in (string[])["n1", "n2", "n3"])
+        {
+            c.Manager.Change(id, node => node.Description.Engine.Labels[SkepMark.EngineLabel] = release);
+        }
+
+        c.Stacks.Succeed(Shop.Of(Shop.Job("it")));
+
+        ServiceExplanation why = (await c.Stacks.Why.WhyService(new() { Service = "shop_it" }, StackCluster.Call)).Service;
+        Assert.Equal(isDoubted, why.Reasons.Any(static reason => reason.Summary.Contains("cannot tell", StringComparison.Ordinal)));
+        Assert.Equal(isDoubted, c.Stacks.Deployment.Step("it").Message.Contains("cannot tell", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Stop_a_deployment_at_a_job_whose_exit_the_leader_has_found_uncertain()
+    {
+        var c = new StackCluster();
+        c.Manager.FateOf = static _ => Fate.Runs;
+        c.Start(Shop.Usual());
+        c.Manager.RunUntil(() => c.Service("migrate") is { } job && c.Manager.Running(job.Id).Count == 1, "the migration runs");
+        SwarmTask task = c.Manager.Running(c.Service("migrate")!.Id)[0].Clone();
+
+        (task.Status.State, task.Status.Message) = (TaskState.Complete, TaskErrors.UncertainExit);
+        c.Manager.Write(tx => tx.Update(task));
+
+        Assert.StartsWith("the job may have been interrupted", c.Finish().Step("migrate").Message, StringComparison.Ordinal);
+        Assert.Null(c.Service("web"));
+        c.Manager.FateOf = StackCluster.FateOf;
+        c.Succeed(Shop.Usual());
+        Assert.Equal(2UL, c.RunsOf("migrate"));
+    }
+
+    [Theory]
     [InlineData(false, "--restart-condition any")]
     [InlineData(true, "--force")]
     public void Warn_about_an_exit_that_the_leader_has_found_uncertain(bool isJob, string advice)

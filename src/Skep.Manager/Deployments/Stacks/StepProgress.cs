@@ -86,6 +86,11 @@ internal sealed record StepProgress(string Text)
         {
             return Failed(Describe(failure, view, cluster)) with { HasGivenUp = hasGivenUp };
         }
+        if (view.IsJob && view.Slots.FirstOrDefault(static slot => TaskErrors.IsUncertainExit(slot.Task.Status)) is { } doubted)
+        {
+            string doubt = new ServiceExplainer(cluster).OfUncertainExit(service, doubted.Task).Summary;
+            return Failed($"the job may have been interrupted: {doubt}; deploy the stack again to repeat it");
+        }
         bool isComplete = (ulong)view.Slots.Count == view.Wanted && (view.Wanted > 0 || !view.IsGlobal);
         bool isHealthy = health.IsReady;
         bool isReady = health.IsReadyFor(ServiceDefaults.TimeOf(service.Spec.Update?.Monitor, ServiceDefaults.UpdateMonitor), cluster.Now);
@@ -94,7 +99,7 @@ internal sealed record StepProgress(string Text)
             return Failed(loop);
         }
         string count = $"{view.DoneCount} of {UserText.Count(view.Wanted, "task")} {view.Verb}{view.Others}";
-        Reason? cause = isHealthy ? null : CauseOf(service, view, cluster);
+        Reason? cause = isHealthy ? DoubtAbout(service, cluster) : CauseOf(service, view, cluster);
         return new(cause is null ? count : $"{count}: {cause.Summary}")
         {
             HasStarted = view.IsJob ? isHealthy || view.Slots.Any(HasStarted) : isComplete && view.Slots.All(HasStarted),
@@ -132,6 +137,9 @@ internal sealed record StepProgress(string Text)
         _ when view.IsJob => $"the job failed: {EndingOf(failure.Task, cluster)}",
         _ => $"a task failed and is not restarted: {EndingOf(failure.Task, cluster)}",
     };
+
+    private static Reason? DoubtAbout(Service service, WhySnapshot cluster) =>
+        new ServiceExplainer(cluster).UncertainExits(service).FirstOrDefault();
 
     // The service's own first reason would only say that it is being updated.
     private static Reason? CauseOf(Service service, ProgressView view, WhySnapshot cluster) =>

@@ -106,11 +106,11 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         };
     }
 
-    private IEnumerable<Reason> UncertainExits(Service service) =>
+    /// <summary>One reason for each task that has exited with 0 on such a node.</summary>
+    public IEnumerable<Reason> UncertainExits(Service service) =>
         from slot in cluster.HealthOf(service).View.Slots
         where slot.Task.Observed() == TaskState.Complete && slot.State != SlotState.Restarting
-        where TaskErrors.IsUncertainExit(slot.Task.Status)
-            || (!service.Spec.IsJob() && !ProgressView.TellsWhyItEnded(slot.Task, cluster.NodeOf(slot.Task)))
+        where TaskErrors.IsUncertainExit(slot.Task.Status) || !ProgressView.TellsWhyItEnded(slot.Task, cluster.NodeOf(slot.Task))
         select OfUncertainExit(service, slot.Task);
 
     private bool RanOnPodman4(SwarmTask task) =>

@@ -185,6 +185,23 @@ public sealed class All_views_of_a_service
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Count_the_node_on_which_a_global_service_has_ended_for_good(bool hasFailed)
+    {
+        var c = new RolloutCluster();
+        Fate end = hasFailed ? Fate.FailsAfter(2) : Fate.CompletesAfter(2);
+        c.Manager.FateOf = task => task.NodeId == "n1" ? end : Fate.Runs;
+        c.Stacks.Start(Shop.Of(Shop.Service("it").With(GlobalWithoutRestart)));
+
+        c.Run(10);
+
+        ServiceExplanation why = (await c.Stacks.Why.WhyService(new() { Service = "shop_it" }, StackCluster.Call)).Service;
+        Assert.Equal((2UL, 3UL), (why.RunningTasks, why.WantedTasks));
+        Assert.Equal(3UL, c.Stacks.Why.Digest.Snapshot().CountOf(c.Stacks.Service("it")!).Nodes);
+    }
+
+    [Theory]
     [InlineData(Restart.None)]
     [InlineData(Restart.OnFailure)]
     public void Accept_a_changed_script_that_finishes_as_the_one_before(Restart condition)

@@ -150,7 +150,7 @@ internal sealed class WhySnapshot(
     /// <summary>How many tasks a service should have, and has.</summary>
     public TaskCounts CountOf(Service service) => _counts.TryGetValue(service.Id, out TaskCounts? count)
         ? count
-        : _counts[service.Id] = TaskCounting.Of(service, TasksOf(service.Id), NodeOf);
+        : _counts[service.Id] = Count(service);
 
     /// <summary>The slot of a task. It has the task as it is given, even if the store has changed or removed it since.</summary>
     public Slot SlotOf(SwarmTask task)
@@ -168,6 +168,19 @@ internal sealed class WhySnapshot(
         null when task.Slot > 0 => SlotKey.Numbered(task.Slot),
         _ => SlotKey.OnNode(task.NodeId),
     };
+
+    // A node still needs a task of a global service after the restart policy has given up on it.
+    private TaskCounts Count(Service service)
+    {
+        TaskCounts count = TaskCounting.Of(service, TasksOf(service.Id), NodeOf);
+        if (service.Spec.IsGlobal() && !service.Spec.IsStopped())
+        {
+            ulong abandoned = (ulong)HealthOf(service).View.Slots.Count(static slot => slot.IsAbandoned && !slot.Task.IsWanted());
+            count.Nodes += abandoned;
+            count.DesiredTasks += service.Spec.IsJob() ? 0 : abandoned;
+        }
+        return count;
+    }
 
     private Specs.Convergence.ServiceSnapshot Capture(Service service)
     {

@@ -32,6 +32,7 @@ internal static class ServiceCount
         return services.ToDictionary(x => x.Id, x => countsOf(x) switch
         {
             { Schedule: { } schedule } count => $"{count.RunningTasks}/{count.DesiredTasks} ({ScheduleText.Brief(schedule, s.Now)})",
+            var count when HidesFailure(x.Spec, count) => $"{Text(x.Spec, count)} (failing)",
             var count => Text(x.Spec, count),
         });
     }
@@ -39,6 +40,10 @@ internal static class ServiceCount
     /// <summary>The count of a service whose tasks have been fetched.</summary>
     public static string Of(Service service, IEnumerable<SwarmTask> tasks, DownNodes down) =>
         Text(service.Spec, TaskCounting.Of(service, tasks, down.NodeOf));
+
+    // All tasks count as running although their engine does not respond, their containers differ, or their requests fail.
+    private static bool HidesFailure(ServiceSpec spec, TaskCounts count) =>
+        count is { State: ServiceRow.Types.State.Failing, RunningTasks: > 0 } && count.RunningTasks >= count.DesiredTasks && !spec.IsJob();
 
     private static string Text(ServiceSpec? spec, TaskCounts counts) => spec?.ModeCase switch
     {

@@ -30,6 +30,17 @@ public sealed class Lost_tasks_and_crashes : IAsyncLifetime
     public async Task A_task_on_a_node_that_is_down_is_lost(string command, string expected) =>
         Assert.Matches(expected, (await _manager.RunAsync(command.Split(' '))).Succeeds().Output);
 
+    [Theory]
+    [InlineData(ServiceRow.Types.State.Failing, 2, @" 2/2 \(failing\)\n")]
+    [InlineData(ServiceRow.Types.State.Failing, 1, @" 1/2\n")]
+    [InlineData(ServiceRow.Types.State.Running, 2, @" 2/2\n")]
+    public async Task A_full_count_does_not_hide_that_a_service_fails(ServiceRow.Types.State state, uint running, string expected)
+    {
+        _manager.Lists.Result = new() { ServiceId = RedisCluster.ServiceId, State = state, RunningTasks = running, DesiredTasks = 2 };
+
+        Assert.Matches(expected, (await _manager.RunAsync("service", "ls")).Succeeds().Output);
+    }
+
     [Fact]
     public async Task Why_shows_the_output_below_its_reason_and_passes_no_escape_sequence_on()
     {

@@ -31,6 +31,20 @@ public sealed class What_nodes_say_of_their_machines
         Assert.Empty(mended.Findings);
     }
 
+    [Theory]
+    [InlineData(TaskState.Running, "engine")]
+    [InlineData(TaskState.Failed, null)]
+    public async Task Is_joined_by_an_engine_that_their_tasks_report_as_unresponsive(TaskState state, string? finding)
+    {
+        await ReportAsync("n1");
+        string error = Skep.Api.TaskErrors.EngineUnresponsive("/run/docker.sock", "no response within 10 s");
+
+        await _store.UpdateAsync(
+            tx => tx.Create(new SwarmTask { Id = "t", NodeId = "n1", Status = new() { State = state, Err = error } }));
+
+        Assert.Equal(finding, (await ShowAsync("n1")).Findings.SingleOrDefault()?.Name);
+    }
+
     [Fact]
     public async Task Is_truncated_if_it_is_long()
     {

@@ -201,6 +201,24 @@ public sealed class All_views_of_a_service
         Assert.Equal(3UL, c.Stacks.Why.Digest.Snapshot().CountOf(c.Stacks.Service("it")!).Nodes);
     }
 
+    [Fact]
+    public async Task Name_the_shutdown_of_a_node_whose_engine_is_frozen()
+    {
+        var c = new RolloutCluster();
+        ReportErrors(c, c.Id, static _ => TaskErrors.EngineUnresponsive("/run/docker.sock", "no response"));
+        foreach (string id in (string[])["n1", "n2", "n3"])
+        {
+            c.Manager.Change(id, static node => node.Description.Engine.Labels[NodeTraits.ShutdownLabel] = "true");
+        }
+
+        ShowNodeHealthResponse ofNode = await new Skep.Manager.Health.NodeHealthService(c.Stacks.Store, c.Manager.Time)
+            .Show(new() { NodeId = "n1" }, StackCluster.Call);
+
+        Assert.Contains("is shutting down", c.Why.Headline, StringComparison.Ordinal);
+        Assert.Contains("is shutting down", c.Why.Reasons[0].Summary, StringComparison.Ordinal);
+        Assert.Equal(["shutdown", "engine"], ofNode.Findings.Select(static finding => finding.Name));
+    }
+
     [Theory]
     [InlineData(Restart.None)]
     [InlineData(Restart.OnFailure)]

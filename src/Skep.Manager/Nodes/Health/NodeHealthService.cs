@@ -69,6 +69,11 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
             response.Findings.AddRange(report.Findings);
         }
 
+        if (found is not null)
+        {
+            response.Findings.AddRange(FindingsOfState(found));
+        }
+
         if (found is not null && LaggingNodes().Contains(found.Id))
         {
             response.Findings.Add(Lag());
@@ -154,13 +159,30 @@ public sealed class NodeHealthService(ClusterStore store, TimeProvider time) : N
             : null;
     }
 
-    private static CheckFinding Lag() => new()
+    // A node reports these with its description and its tasks, and not with its checks.
+    private IEnumerable<CheckFinding> FindingsOfState(Node node)
     {
-        Name = CheckLine.Network,
-        Level = CheckFinding.Types.Level.Warning,
-        Text = "its endpoint table is out of date, so it may send traffic to stopped tasks. Check its log and its connection to the "
-            + "managers",
-    };
+        bool isReady = node.Status?.State == NodeStatus.Types.State.Ready;
+        if (NodeTraits.IsShuttingDown(node.Description))
+        {
+            yield return Warning("shutdown", isReady ? "the machine is shutting down" : "the machine was shut down");
+        }
+
+        if (isReady && store.Read(view => view.TasksByNode(node.Id).ToArray().Any(HasLostEngine)))
+        {
+            yield return Warning("engine", "the container engine does not respond, so the states of its tasks are out of date. Restart it");
+        }
+
+        static bool HasLostEngine(SwarmTask task) =>
+            task.Status is { State: <= TaskState.Running } status && TaskErrors.IsEngineUnresponsive(status.Err);
+    }
+
+    private static CheckFinding Lag() => Warning(
+        CheckLine.Network,
+        "its endpoint table is out of date, so it may send traffic to stopped tasks. Check its log and its connection to the managers");
+
+    private static CheckFinding Warning(string name, string text) =>
+        new() { Name = name, Level = CheckFinding.Types.Level.Warning, Text = text };
 
     private static string Truncate(string text, int max) => text.Length <= max ? text : string.Concat(text.AsSpan(0, max), "…");
 }

@@ -36,9 +36,12 @@ internal static class Headline
 
     public static string Impaired(ServiceDigest service, SwarmTask task, WhySnapshot cluster)
     {
-        string node = cluster.NodeOf(task) is { } found ? NodeNames.Of(found) : task.NodeId;
+        Node? found = cluster.NodeOf(task);
+        string node = found is null ? task.NodeId : NodeNames.Of(found);
         string cause = task.Status switch
         {
+            var status when TaskErrors.IsEngineUnresponsive(status.Err) && NodeTraits.IsShuttingDown(found?.Description) =>
+                $"Node {node} is shutting down, and its container engine does not respond",
             var status when TaskErrors.IsEngineUnresponsive(status.Err) => $"The container engine on {node} does not respond",
             var status when TaskErrors.IsFailingItsCheck(status) =>
                 $"The health check of task {ObjectNames.ServiceAndSlot(task)} on {node} is failing",

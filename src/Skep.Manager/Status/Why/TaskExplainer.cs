@@ -85,7 +85,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         }
         if (IsImpaired(task) && !TaskFacts.IsUnreachable(node))
         {
-            return [Impaired(task, node!)];
+            return [NodeTraits.IsShuttingDown(node!.Description) ? ImpairedInShutdown(task, node) : Impaired(task, node)];
         }
         if (task.ServiceId.Length > 0 && service is null)
         {
@@ -187,6 +187,12 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         Mend = HasOwnAdvice(task.Status.Err) ? "" : AdviceForNode(task, ObjectNames.Of(node)),
         NodeId = task.NodeId,
         EngineMessage = task.Status.Err,
+    };
+
+    private static Reason ImpairedInShutdown(SwarmTask task, Node node) => new(Impaired(task, node))
+    {
+        Summary = $"{ObjectNames.Of(node)} is shutting down, and reports: {task.Status.Err}",
+        Mend = "Wait until it has booted.",
     };
 
     private static string AdviceForNode(SwarmTask task, string node)

@@ -112,16 +112,17 @@ internal sealed class SessionProxy(CurrentUplink current, Func<CancellationToken
 
         async Task<ProxiedResponse> AttemptAsync(Uplink uplink, bool isRepeated)
         {
-            // Only the leader's memory has a node's health, and the agent reports it only when it changes.
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(ct);
             Task? health = null;
             ProxiedResponse end = await uplink(
                 call,
                 message =>
                 {
-                    health ??= session.Health is { } last ? uplink(last with { IsRepeated = true }, respond, ct) : Task.CompletedTask;
+                    health ??= RepeatHealthAsync(session, uplink, ended.Token);
                     return NoteAsync(message);
                 },
                 ct);
+            await ended.CancelAsync();
             await (health ?? Task.CompletedTask);
             return end;
         }
@@ -135,6 +136,27 @@ internal sealed class SessionProxy(CurrentUplink current, Func<CancellationToken
                 _sessions[call.Caller.NodeId] = session;
             }
             return respond(message);
+        }
+    }
+
+    // Only the leader's memory has a node's health, and the agent reports it only when it changes. So this tries until the session ends.
+    private async Task RepeatHealthAsync(ProxiedSession session, Uplink uplink, CancellationToken ended)
+    {
+        try
+        {
+            for (int failures = 1; session.Health is { } latest; failures++)
+            {
+                ProxiedResponse end = await uplink(latest with { IsRepeated = true }, static _ => Task.CompletedTask, ended);
+                if ((StatusCode)end.StatusCode == StatusCode.OK)
+                {
+                    return;
+                }
+                await Task.Delay(Backoff.After(failures, FirstDelay, MaxDelay), time, ended);
+            }
+        }
+        catch (OperationCanceledException) when (ended.IsCancellationRequested)
+        {
+            // The session's next attempt repeats the report.
         }
     }
 

@@ -60,6 +60,27 @@ public sealed class The_session_proxy
     }
 
     [Fact]
+    public async Task Repeats_the_nodes_health_until_the_next_leader_has_it()
+    {
+        _ = CallAsync(Method.Session, new SessionRequest());
+        Arrival first = await NextAsync(Method.Session);
+        await first.Respond(new SessionMessage { SessionId = "s1" }.ToByteString());
+        _ = CallAsync(Method.ReportHealth, new NodeHealthReport());
+        (await NextAsync(Method.ReportHealth)).End(StatusCode.OK);
+        Elect(first);
+        await (await NextAsync(Method.ResumeSession)).Respond(new SessionMessage { SessionId = "s1" }.ToByteString());
+
+        (await NextAsync(Method.ReportHealth)).End(StatusCode.Unavailable);
+
+        await Wait.Until(() =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            return _atLeader.Reader.Count > 0;
+        });
+        await NextAsync(Method.ReportHealth);
+    }
+
+    [Fact]
     public async Task Acknowledges_a_report_only_when_a_leader_has()
     {
         Task<ProxiedResponse> report = CallAsync(Method.UpdateTaskStatus, new UpdateTaskStatusRequest());

@@ -42,6 +42,11 @@ public static class TaskErrors
     /// <summary>Ends the error of a task that stays RUNNING, because its engine is not there to report the exit.</summary>
     public const string ProcessExited = "the container's process has exited";
 
+    /// <summary>The errors of a container that has exited with 0, but not by itself.</summary>
+    public const string StoppedByShutdown = "the container was stopped by a shutdown of its engine or its machine",
+        StoppedThroughEngine = "the container was stopped through its engine, or by a restart of the engine",
+        ProbablyStopped = "the container has ended while its engine was down, and has probably been stopped with it";
+
     private const string NotResponding = " is not responding: ";
     private const string StartTimeoutPrefix = "the start timed out: ";
     private const string ExitPrefix = "task: non-zero exit";
@@ -91,6 +96,9 @@ public static class TaskErrors
     public static bool IsUnhealthy(string error) => error.Contains(Unhealthy, StringComparison.Ordinal);
 
     public static bool IsUncertainExit(TaskStatus? status) => status?.Message == UncertainExit;
+
+    public static bool WasStoppedFromOutside(string error) =>
+        ((string[])[StoppedByShutdown, StoppedThroughEngine, ProbablyStopped]).Any(text => error.Contains(text, StringComparison.Ordinal));
 
     public static bool IsRejectedByEnforcer(TaskStatus? status) => status?.Message == RejectedByEnforcer;
 

@@ -129,7 +129,8 @@ internal sealed class CatalogCluster(LanCluster cluster, string[] client, ITestO
         async () =>
         {
             const string OnlyCrashes =
-                @"_member \((\d)/\1\) is unstable[^$]*0 critical, 1 warning\s+warning +service \w+: (Crashed|Exited|Ran out)";
+                @"_member \((\d)/\1\) is unstable[^$]*0 critical, 1 warning\s+warning +service \w+: "
+                + "(Crashed|Exited|Ran out|Stopped by|Failed .* different causes)";
             Said status = await Skep.CtlAsync("cluster", "status", "--check");
             return status.Exit == 0 || Regex.IsMatch(status.Output, OnlyCrashes);
         },

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
@@ -217,6 +218,23 @@ public sealed class All_views_of_a_service
         Assert.Contains("is shutting down", c.Why.Headline, StringComparison.Ordinal);
         Assert.Contains("is shutting down", c.Why.Reasons[0].Summary, StringComparison.Ordinal);
         Assert.Equal(["shutdown", "engine"], ofNode.Findings.Select(static finding => finding.Name));
+    }
+
+    [Theory]
+    [InlineData(0, "Stopped by its engine or machine")]
+    [InlineData(1, "Failed 2 times with different causes. The last: Stopped by its engine or machine")]
+    public void Do_not_call_a_stop_a_crash_nor_give_all_failures_one_cause(int earlierCrashes, string headline)
+    {
+        var c = new RolloutCluster();
+        c.Manager.Running(c.Id).Take(earlierCrashes).ToList().ForEach(c.Kill);
+        c.Run(1);
+        SwarmTask task = c.Manager.Running(c.Id)[^1].Clone();
+
+        (task.Status.State, task.Status.Err) = (TaskState.Failed, TaskErrors.StoppedThroughEngine);
+        task.Status.Timestamp = task.Status.AppliedAt = c.Manager.Now.ToTimestamp();
+        c.Manager.Write(tx => tx.Update(task));
+
+        Assert.Equal(headline, c.Why.Headline);
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Docker.DotNet.Models;
+using Skep.Api;
 using Skep.Specs;
 using Skep.Specs.Labels;
 
@@ -15,11 +16,9 @@ internal sealed class ContainerOutcome(SwarmTask task, ContainerWatch watch, Con
     {
         if (task.JobIteration is null && await MayHaveStoppedWithEngineAsync(container, ct))
         {
-            return "the container was stopped by a shutdown of its engine or its machine";
+            return TaskErrors.StoppedByShutdown;
         }
-        return await WasStoppedByRequestAsync(container, grace, hasRequestedStart, ct)
-            ? "the container was stopped through its engine, or by a restart of the engine"
-            : null;
+        return await WasStoppedByRequestAsync(container, grace, hasRequestedStart, ct) ? TaskErrors.StoppedThroughEngine : null;
     }
 
     private async Task<bool> WasStoppedByRequestAsync(

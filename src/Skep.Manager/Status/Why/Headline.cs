@@ -65,7 +65,12 @@ internal static class Headline
         {
             return null;
         }
-        int recent = ended.Count(t => ServiceFailures.IsFailure(t) && last.ReportedAt() - t.ReportedAt() < ServiceFailures.QuietPeriod);
-        return FailureText.Of(last, Math.Max((ulong)recent, cluster.FailuresOf(service)?.Series?.Crashes ?? 0));
+        List<SwarmTask> recent =
+            ended.FindAll(t => ServiceFailures.IsFailure(t) && last.ReportedAt() - t.ReportedAt() < ServiceFailures.QuietPeriod);
+        ulong count = Math.Max((ulong)recent.Count, cluster.FailuresOf(service)?.Series?.Crashes ?? 0);
+        bool hasSeveralCauses = ServiceFailures.IsFailure(last) && recent.DistinctBy(static t => FailureText.Of(t, 1)).Count() > 1;
+        return hasSeveralCauses
+            ? $"Failed {count} times with different causes. The last: {FailureText.Of(last, 1)}"
+            : FailureText.Of(last, count);
     }
 }

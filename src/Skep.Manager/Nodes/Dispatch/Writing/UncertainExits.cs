@@ -42,7 +42,7 @@ internal static class UncertainExits
         if (hadLostEngine && !isJob)
         {
             judged.State = TaskState.Failed;
-            judged.Err = "the container has ended while its engine was down, and has probably been stopped with it";
+            judged.Err = TaskErrors.ProbablyStopped;
             return judged;
         }
 

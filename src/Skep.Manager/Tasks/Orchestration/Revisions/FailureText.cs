@@ -23,6 +23,7 @@ internal static class FailureText
             _ when TaskErrors.IsOutOfMemory(status.Err) => $"Ran out of memory{times}",
             _ when TaskErrors.HasFullVolume(status) => $"Ran out of disk space{times}",
             _ when TaskErrors.IsUnhealthy(status.Err) => $"Failed its health check{times}",
+            _ when TaskErrors.WasStoppedFromOutside(status.Err) => $"Stopped by its engine or machine{times}",
             _ => $"Crashed{times}{(status.Container is { ExitCode: not 0 and int code } ? $", exit {code}" : "")}",
         };
     }

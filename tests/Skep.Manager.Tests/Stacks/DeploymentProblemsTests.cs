@@ -27,6 +27,18 @@ public sealed class DeploymentProblemsTests
     }
 
     [Fact]
+    public void A_stuck_deployment_need_not_be_repeated()
+    {
+        var c = new StackCluster();
+        c.Start(Shop.Of(Shop.Service("web").With(static spec => spec.Task.Placement = new() { Constraints = { "node.id==none" } })));
+
+        c.Manager.Run(40);
+
+        string fix = Assert.Single(DeploymentProblems.Find(c.Store, c.Why.Digest)).Describe().Fix;
+        Assert.EndsWith("the deployment continues by itself", fix, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void An_update_that_a_passing_fault_has_paused_continues_with_another_deployment()
     {
         var c = new StackCluster();

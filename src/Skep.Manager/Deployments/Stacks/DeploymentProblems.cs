@@ -17,10 +17,12 @@ internal static class DeploymentProblems
     public static IEnumerable<Problem> Find(ClusterStore store, ClusterDigest digest) =>
         from stack in StoredDeployments.Troubled(store)
         where !IsRepaired(store.Read(view => StoredDeployments.Find(view, stack.Name)), digest)
+        let isStuck = stack.State == "stuck"
+        let advice = isStuck ? "fix the cause; the deployment continues by itself" : store.Read(view => AdviseToRepeat(view, stack.Name))
         let text = new ProblemText(
             stack.Name,
-            stack.State == "stuck" ? "Its deployment is stuck" : "Its latest deployment has failed",
-            $"See swarmctl stack why {stack.Name}, and {store.Read(view => AdviseToRepeat(view, stack.Name))}",
+            isStuck ? "Its deployment is stuck" : "Its latest deployment has failed",
+            $"See swarmctl stack why {stack.Name}, and {advice}",
             $"stacks/{Uri.EscapeDataString(stack.Name)}")
         {
             Detail = $"deployment {stack.State}: {stack.Message}",

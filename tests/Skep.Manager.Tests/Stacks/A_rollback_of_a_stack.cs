@@ -42,7 +42,7 @@ public sealed class A_rollback_of_a_stack
     }
 
     [Fact]
-    public void Succeeds_after_a_failed_migration_without_running_it_again()
+    public async Task Succeeds_after_a_failed_migration_without_running_it_again_or_advising_that()
     {
         _c.Succeed(Shop.Usual());
         Assert.Equal(State.Failed, _c.Deploy(Shop.Usual(web: "web:2", migrate: "crash", db: "db:2")).State);
@@ -51,6 +51,9 @@ public sealed class A_rollback_of_a_stack
         RollBack(History.RollbackTarget);
 
         Assert.Equal((runs, "db:1"), (_c.RunsOf("migrate"), _c.Service("db")!.Spec.Task.Container.Image));
+        ServiceExplanation why = (await _c.Why.WhyService(new() { Service = "shop_migrate" }, StackCluster.Call)).Service;
+        Assert.DoesNotContain("--force", why.ToString(), StringComparison.Ordinal);
+        Assert.Contains("swarmctl service rm shop_migrate", why.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

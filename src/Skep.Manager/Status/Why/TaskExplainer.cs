@@ -5,6 +5,7 @@ using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
+using Skep.Specs.Stacks;
 using Skep.V1;
 using Kind = Skep.V1.Reason.Types.Kind;
 
@@ -209,7 +210,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     private static bool HasOwnAdvice(string error) =>
         OwnPortConflict.IsIn(error) || TaskReplacement.IsAdvisedIn(error) || error is TaskErrors.NotHealthyYet or TaskErrors.CheckFailing;
 
-    private static Reason GivenUp(SwarmTask task)
+    private Reason GivenUp(SwarmTask task)
     {
         RestartPolicy policy = task.Spec?.Restart ?? new();
         string why = policy.MaxAttempts > 0
@@ -218,13 +219,19 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             + $"{(GoDuration.ToNanoseconds(policy.Window) > 0 ? $" within {GoDuration.Format(policy.Window)}" : "")}"
             : $"its restart condition is "
             + $"{WireNames.Of(ServiceDefaults.RestartConditionAfter(task)).ToLowerInvariant().Replace('_', '-')}";
-        string retry = SkepLabels.Of(task).IsScheduled ? $"run {NameOf(task)}" : $"update {NameOf(task)} --force";
-        return new()
+        return new() { Kind = Kind.GivenUp, Summary = $"it will not be restarted: {why}", Mend = AdviceAfterGivingUp(task) };
+    }
+
+    private string AdviceAfterGivingUp(SwarmTask task)
+    {
+        // After a rollback, the job is the migration to the version that was rolled back.
+        if (cluster.Service(task.ServiceId) is { } job && StackRollback.IsLeftAlone(job.Spec) && cluster.IsLeftOutOfDeployment(job))
         {
-            Kind = Kind.GivenUp,
-            Summary = $"it will not be restarted: {why}",
-            Mend = $"Fix the cause, then run swarmctl service {retry}; or change --restart-condition or --restart-max-attempts.",
-        };
+            return "Its stack's latest deployment has left this job as it was. Deploy corrected files, or remove the job: "
+                + $"swarmctl service rm {NameOf(task)}";
+        }
+        string retry = SkepLabels.Of(task).IsScheduled ? $"run {NameOf(task)}" : $"update {NameOf(task)} --force";
+        return $"Fix the cause, then run swarmctl service {retry}; or change --restart-condition or --restart-max-attempts.";
     }
 
     private static Reason Stopping(SwarmTask task, Node? node) => TaskFacts.IsUnreachable(node) && task.NodeId.Length > 0

@@ -102,6 +102,11 @@ internal sealed class WhySnapshot(
     /// <summary>The node of a task, or null.</summary>
     public Node? NodeOf(SwarmTask task) => Once(_nodes, task.NodeId, static (view, key) => view.Get<Node>(key));
 
+    /// <summary>Whether a service is in a stack whose latest deployment has no step for it, as a rollback has none for jobs.</summary>
+    public bool IsLeftOutOfDeployment(Service service) => StackLabels.StackOf(service.Spec.Annotations) is { } stack
+        && store.Read(view => SharedKinds.Deployments.Find(view, SharedKinds.KeyOfStack(stack))) is { } latest
+        && latest.Steps.All(step => step.ServiceId != service.Id);
+
     /// <summary>The drain of a node, or null.</summary>
     public StoredDrain? DrainOf(string nodeId) => store.Read(view => StoredMoves.Drains.Find(view, nodeId));
 

@@ -44,10 +44,20 @@ public sealed class PathSamplerTests
         await RunAsync(rounds: 10);
 
         Assert.NotEmpty(_sampler.FindProblems());
-        Assert.All(_sampler.FindProblems(), static problem => Assert.EndsWith(":n2", problem.SubjectId, StringComparison.Ordinal));
+        Assert.All(_sampler.FindProblems(), static problem => Assert.Equal("nodes/n2", problem.Describe().Page));
         _outcomeAt = static _ => Outcome.Refused;
         await RunAsync(rounds: 1);
         Assert.Empty(_sampler.FindProblems());
+    }
+
+    [Fact]
+    public async Task Both_directions_between_two_nodes_are_one_problem()
+    {
+        _outcomeAt = static _ => Outcome.TimedOut;
+
+        await RunAsync(rounds: 20);
+
+        Assert.Equal(["n1:n2", "n1:n3", "n2:n3"], _sampler.FindProblems().Select(static problem => problem.SubjectId).Order());
     }
 
     [Fact]

@@ -43,13 +43,13 @@ internal sealed class PathSampler(
 
     public IEnumerable<Problem> FindProblems() =>
         from path in _failing.Values.Where(static failing => failing.Failures >= FailuresToReport).Select(static failing => failing.Path)
-            .DistinctBy(static path => (path.From.Node.Id, path.To.Node.Id))
+            .OrderBy(static path => path.From.Node.Id, StringComparer.Ordinal).DistinctBy(static path => path.NodePair)
         let text = new ProblemText(
             $"{path.From.NodeName} to {path.To.NodeName}",
             $"Task {path.From.Name} cannot reach task {path.To.Name} on network {path.Network}",
             $"See swarmctl network why {path.From.Name} {ObjectNames.Of(path.To.Task)}:{ClosedPort}",
             $"nodes/{path.To.Node.Id}")
-        select new Problem("path", $"{path.From.Node.Id}:{path.To.Node.Id}", ProblemSeverity.Warning, TimeSpan.Zero, () => text)
+        select new Problem("path", path.NodePair, ProblemSeverity.Warning, TimeSpan.Zero, () => text)
         {
             IsReported = true,
         };
@@ -138,5 +138,8 @@ internal sealed class PathSampler(
     private sealed record TaskPath(PlacedTask From, PlacedTask To, string Network)
     {
         public (string From, string To) Key => (From.Task.Id, To.Task.Id);
+
+        // The same in both directions: a probe needs a reply, so one fault breaks both.
+        public string NodePair => string.Join(':', ((string[])[From.Node.Id, To.Node.Id]).Order(StringComparer.Ordinal));
     }
 }

@@ -75,6 +75,20 @@ public sealed class SchedulerCoreTests
     }
 
     [Fact]
+    public void A_node_with_a_full_disk_is_tried_last_after_one_rejection()
+    {
+        Have(A.Node("a"), A.Node("b"));
+        SwarmTask assigned = A.Task("f", node: "a", state: TaskState.Assigned);
+        Have(assigned, A.Task("b1", node: "b", state: TaskState.Running));
+        const string error = "the node cannot write to its state directory: No space left on device";
+
+        Note(StoreChangeKind.Update, assigned.With(static t => t.Status = new() { State = TaskState.Rejected, Err = error }), assigned);
+        Have(A.Task("t"));
+
+        Assert.Equal(["b"], Places(_core.Decide(Noon)));
+    }
+
+    [Fact]
     public void Spread_preferences_keep_each_level_of_branches_even()
     {
         Have(Labelled("a1", "a", "1"), Labelled("a2", "a", "2"), Labelled("b1", "b", "1"), Labelled("b2", "b", "1"), A.Node("c"));

@@ -28,6 +28,13 @@ public sealed class CronScheduleTests
     public void A_time_that_is_skipped_in_spring_occurs_when_the_clocks_change() =>
         AssertTimes("30 2 * * *", "Europe/Berlin", "03-27 00:00:00", "03-27 01:30:00", "03-28 01:00:00", "03-29 00:30:00");
 
+    [Theory]
+    [Needs("tzdata")]
+    [InlineData("30 * * * *", "03-28 00:30:00", "03-28 01:30:00")]
+    [InlineData("0,30 * * * *", "03-28 00:30:00", "03-28 01:00:00", "03-28 01:30:00")]
+    public void An_hourly_schedule_gets_no_extra_run_in_spring(string expression, params string[] times) =>
+        AssertTimes(expression, "Europe/Berlin", "03-28 00:00:00", times);
+
     [Fact]
     [Needs("tzdata")]
     public void A_time_that_is_repeated_in_autumn_occurs_once() =>

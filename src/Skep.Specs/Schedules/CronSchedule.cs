@@ -6,8 +6,8 @@ namespace Skep.Specs.Schedules;
 
 /// <summary>A cron expression in a time zone: five fields, six with seconds in front, or a macro such as <c>@daily</c>.</summary>
 /// <remarks>
-/// A time that daylight saving time skips occurs when the clocks change. A time that it repeats occurs once, unless the second,
-/// minute or hour is a wildcard, range or step.
+/// A time that daylight saving time skips occurs when the clocks change, unless the schedule has every hour. A time that it repeats
+/// occurs once, unless the second, minute or hour is a wildcard, range or step.
 /// </remarks>
 public sealed class CronSchedule
 {
@@ -20,8 +20,10 @@ public sealed class CronSchedule
 
     private readonly CronExpression[] _alternatives;
     private readonly TimeZoneInfo _zone;
+    private readonly bool _hasEveryHour;
 
-    private CronSchedule(CronExpression[] alternatives, TimeZoneInfo zone) => (_alternatives, _zone) = (alternatives, zone);
+    private CronSchedule(CronExpression[] alternatives, TimeZoneInfo zone, bool hasEveryHour) =>
+        (_alternatives, _zone, _hasEveryHour) = (alternatives, zone, hasEveryHour);
 
     /// <param name="timeZone">An IANA name such as Europe/Berlin, or "" for UTC.</param>
     /// <exception cref="FormatException">The expression is invalid or never fires, or this machine does not know the zone.</exception>
@@ -63,13 +65,13 @@ public sealed class CronSchedule
         }
         alternatives = [.. alternatives.Where(static one => one.GetNextOccurrence(DateTime.UnixEpoch) is not null)];
         return alternatives.Length > 0
-            ? new(alternatives, FindZone(timeZone))
+            ? new(alternatives, FindZone(timeZone), hasEveryHour: fields is [.., "*", _, _, _])
             : throw Invalid("it never fires, because none of its months has that day; L is the last day of a month");
     }
 
     /// <summary>The first scheduled time later than <paramref name="time"/>, in UTC. Null beyond the end of the calendar.</summary>
     public DateTimeOffset? NextAfter(DateTimeOffset time) =>
-        time.Year >= 2499 ? null : _alternatives.Min(one => one.GetNextOccurrence(time, _zone))?.ToUniversalTime();
+        time.Year >= 2499 ? null : _alternatives.Min(one => NextOf(one, time))?.ToUniversalTime();
 
     /// <summary>The time of day in the schedule's zone.</summary>
     public DateTime LocalTimeOf(DateTimeOffset time) => TimeZoneInfo.ConvertTime(time, _zone).DateTime;
@@ -92,6 +94,16 @@ public sealed class CronSchedule
     /// <remarks>The initial capital excludes files such as "localtime", which differ between machines.</remarks>
     public static string? ErrorOfZoneName(string name) => name.Length is > 0 and <= MaxZoneLength && char.IsAsciiLetterUpper(name[0])
         && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '-' or '+') ? null : UnknownZone(name);
+
+    // Cronos moves a skipped time to the change of the clocks. For an hourly schedule, that would be a second run within one hour.
+    private DateTimeOffset? NextOf(CronExpression expression, DateTimeOffset time)
+    {
+        DateTimeOffset? next = expression.GetNextOccurrence(time, _zone);
+        return _hasEveryHour && next is { } found && !Matches(found.DateTime) ? expression.GetNextOccurrence(found, _zone) : next;
+
+        bool Matches(DateTime local) =>
+            expression.GetNextOccurrence(DateTime.SpecifyKind(local, DateTimeKind.Utc), inclusive: true) == local;
+    }
 
     // Cronos requires both day fields to match. Classic cron accepts either, unless one of them starts with a wildcard.
     private static string[][] AlternativesOf(string[] fields) => fields is [.., [not ('*' or '?'), ..], _, [not ('*' or '?'), ..]]

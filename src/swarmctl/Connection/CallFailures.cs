@@ -18,10 +18,12 @@ internal sealed class CallFailures(CallInvoker channel) : Interceptor
         ClientInterceptorContext<TRequest, TResponse> context,
         AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {
-        AsyncUnaryCall<object> call = channel.AsyncUnaryCall(UntypedMethod.Of(context.Method), context.Host, context.Options, request);
+        AsyncUnaryCall<object> call = Send();
         return new(ResponseAsync(), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
 
-        async Task<TResponse> ResponseAsync() => (TResponse)await ResultAsync(call.ResponseAsync, context.Options);
+        AsyncUnaryCall<object> Send() => channel.AsyncUnaryCall(UntypedMethod.Of(context.Method), context.Host, context.Options, request);
+
+        async Task<TResponse> ResponseAsync() => (TResponse)await ResponseToAsync(request, call, Send, context.Options);
     }
 
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
@@ -50,6 +52,19 @@ internal sealed class CallFailures(CallInvoker channel) : Interceptor
         var requests = new Writer<TRequest>(call.RequestStream, context.Options);
         var responses = new Reader<TResponse>(call.ResponseStream, context.Options);
         return new(requests, responses, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+    }
+
+    private static async Task<object> ResponseToAsync(
+        object request, AsyncUnaryCall<object> call, Func<AsyncUnaryCall<object>> send, CallOptions options)
+    {
+        try
+        {
+            return await ResultAsync(call.ResponseAsync, options);
+        }
+        catch (RpcException e) when (RepeatableWrites.MayRepeat(request, e))
+        {
+            return await RepeatableWrites.RepeatAsync(request, e, () => ResultAsync(send().ResponseAsync, options));
+        }
     }
 
     private static async Task<T> ResultAsync<T>(Task<T> step, CallOptions call, CancellationToken ct = default)

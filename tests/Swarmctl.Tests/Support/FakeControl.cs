@@ -43,9 +43,16 @@ public sealed class FakeControl : Control.ControlBase
     /// <summary>The leader goes away before it answers the next update.</summary>
     public void LoseAnswer() => _lostAnswers = 1;
 
+    /// <summary>The error for all changes; null to accept them.</summary>
+    public Status? Refusal { get; set; }
+
     private Task<T> Change<T>(IMessage request, T answer)
     {
         Changes.Add(request);
+        if (Refusal is { } refusal)
+        {
+            throw new RpcException(refusal);
+        }
         if (_lostAnswers-- > 0)
         {
             OnLostAnswer?.Invoke();

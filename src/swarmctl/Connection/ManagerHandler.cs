@@ -10,6 +10,15 @@ namespace Swarmctl.Connection;
 /// <param name="stale">Called with the reason when a manager could not reach the leader and its response may be stale.</param>
 internal sealed class ManagerHandler(HttpMessageHandler inner, Action<string> stale) : DelegatingHandler(inner)
 {
+    /// <summary>How long a read waits for its response to begin. That includes a login, for which sshd allows as much.</summary>
+    public static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(2);
+
+    // A manager responds to these within seconds. Other calls may take as long as their work.
+    private static readonly string[] Reads =
+        ["/docker.swarmkit.v1.Control/Get", "/docker.swarmkit.v1.Control/List", "/skep.v1.Lists/", "/skep.v1.Plans/", "/skep.v1.Why/"];
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Creates an invoker on this handler. Disposing the handler closes its connection.</summary>
     public CallInvoker CreateInvoker()
     {
@@ -20,7 +29,7 @@ internal sealed class ManagerHandler(HttpMessageHandler inner, Action<string> st
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        HttpResponseMessage response = await base.SendAsync(request, cancellationToken);
+        HttpResponseMessage response = await SendInTimeAsync(request, cancellationToken);
         if (response.StatusCode is not HttpStatusCode.OK and var status)
         {
             response.Dispose();
@@ -31,5 +40,20 @@ internal sealed class ManagerHandler(HttpMessageHandler inner, Action<string> st
             stale(reason.ToString());
         }
         return response;
+    }
+
+    // The socket of a frozen manager still accepts connections.
+    private async Task<HttpResponseMessage> SendInTimeAsync(HttpRequestMessage request, CancellationToken ct)
+    {
+        bool isRead = Reads.Any(start => request.RequestUri!.AbsolutePath.StartsWith(start, StringComparison.Ordinal));
+        try
+        {
+            return await base.SendAsync(request, ct).WaitAsync(isRead ? ReadTimeout : Timeout.InfiniteTimeSpan, Time, ct);
+        }
+        catch (TimeoutException e)
+        {
+            throw new HttpRequestException(
+                $"the manager has not responded within {ReadTimeout.TotalMinutes} minutes: check its swarmd, or use another manager", e);
+        }
     }
 }

@@ -3,6 +3,7 @@ using System.Net;
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.Extensions.Time.Testing;
 using Swarmctl.Connection;
 
 namespace Swarmctl.Tests.Connection;
@@ -120,6 +121,33 @@ public sealed class Responses_of_a_manager
             async () => await server.Control.ListNodesAsync(new(), cancellationToken: cancelled.Token));
     }
 
+    [Fact]
+    public async Task A_read_does_not_wait_forever_for_a_frozen_manager()
+    {
+        var time = new FakeTimeProvider();
+        using var handler = new ManagerHandler(new FrozenServer(), static _ => { }) { Time = time };
+        CallInvoker invoker = handler.CreateInvoker();
+        Task write = new Control.ControlClient(invoker).UpdateNodeAsync(new()).ResponseAsync;
+        Task[] reads =
+        [
+            new Control.ControlClient(invoker).ListServicesAsync(new()).ResponseAsync,
+            new Skep.V1.Lists.ListsClient(invoker).CountsAsync(new()).ResponseAsync,
+            new Skep.V1.Plans.PlansClient(invoker).PlanAsync(new()).ResponseAsync,
+        ];
+
+        await Wait.Until(() =>
+        {
+            time.Advance(ManagerHandler.ReadTimeout);
+            return reads.All(static read => read.IsCompleted);
+        });
+
+        foreach (Task read in reads)
+        {
+            Assert.Contains("has not responded within 2 minutes", (await Assert.ThrowsAsync<RpcException>(() => read)).Status.Detail);
+        }
+        Assert.False(write.IsCompleted);
+    }
+
     private static byte[] Framed(IMessage message)
     {
         byte[] frame = new byte[5 + message.CalculateSize()];
@@ -140,6 +168,12 @@ public sealed class Responses_of_a_manager
 
     private static async Task<Status> FailureAsync(HttpResponseMessage response) =>
         (await Assert.ThrowsAsync<RpcException>(async () => await new Server(response).Control.ListNodesAsync(new()))).Status;
+
+    private sealed class FrozenServer : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            new TaskCompletionSource<HttpResponseMessage>().Task.WaitAsync(cancellationToken);
+    }
 
     private sealed class Server : HttpMessageHandler
     {

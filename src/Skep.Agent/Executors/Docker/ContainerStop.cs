@@ -66,7 +66,7 @@ internal sealed class ContainerStop(string name, string taskId, ContainerWatch w
         }
         else if (PodmanStopSignal.FindIn(running.Container) is { } signal)
         {
-            await RequestAsync($"kill?signal={Uri.EscapeDataString(signal)}", EngineClient.RequestTimeout);
+            await SignalAsync(signal);
             await WaitOutAsync(services.Options.Time.GetUtcNow() + Grace);
         }
         else
@@ -79,6 +79,18 @@ internal sealed class ContainerStop(string name, string taskId, ContainerWatch w
         services.StopMarks.Remove(taskId);
     }
 
+    private async Task SignalAsync(string signal)
+    {
+        try
+        {
+            await RequestAsync($"kill?signal={Uri.EscapeDataString(signal)}", EngineClient.RequestTimeout);
+        }
+        catch (EngineException e) when (e.StatusCode == HttpStatusCode.Conflict)
+        {
+            // The container has exited meanwhile.
+        }
+    }
+
     private async Task RequestAsync(string action, TimeSpan timeout)
     {
         services.StopMarks.Set(taskId, services.Options.Time.GetUtcNow());
@@ -86,9 +98,9 @@ internal sealed class ContainerStop(string name, string taskId, ContainerWatch w
         {
             await services.Engine.PostAsync($"/containers/{Uri.EscapeDataString(name)}/{action}", timeout, CancellationToken.None);
         }
-        catch (EngineException e) when (e.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict)
+        catch (EngineException e) when (e.StatusCode == HttpStatusCode.NotFound)
         {
-            // The container has exited or was removed meanwhile.
+            // The container was removed meanwhile.
         }
         catch (Exception e) when (!MayHaveArrived(e))
         {

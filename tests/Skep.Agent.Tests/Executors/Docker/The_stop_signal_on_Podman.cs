@@ -8,8 +8,8 @@ public sealed class The_stop_signal_on_Podman
 {
     [Theory]
     [InlineData("4.3.1", true, "SIGKILL", "kill?signal=SIGUSR1")]
-    [InlineData("4.3.1", false, "SIGUSR1", "stop?t=10")]
-    [InlineData("5.4.2", true, "SIGUSR1", "stop?t=10")]
+    [InlineData("4.3.1", false, "SIGUSR1", "stop?t=1")]
+    [InlineData("5.4.2", true, "SIGUSR1", "stop?t=1")]
     public async Task Is_sent_only_by_the_node_if_a_stop_could_make_a_job_complete(
         string version, bool isJob, string signalOfEngine, string stopOfNode)
     {

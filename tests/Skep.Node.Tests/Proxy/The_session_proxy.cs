@@ -72,7 +72,7 @@ public sealed class The_session_proxy
 
         (await NextAsync(Method.ReportHealth)).End(StatusCode.Unavailable);
 
-        await Wait.Until(() =>
+        await Poll.UntilAsync("the report is repeated", () =>
         {
             _time.Advance(TimeSpan.FromSeconds(1));
             return _atLeader.Reader.Count > 0;

@@ -135,7 +135,7 @@ public sealed class Responses_of_a_manager
             new Skep.V1.Plans.PlansClient(invoker).PlanAsync(new()).ResponseAsync,
         ];
 
-        await Wait.Until(() =>
+        await Poll.UntilAsync("the reads have failed", () =>
         {
             time.Advance(ManagerHandler.ReadTimeout);
             return reads.All(static read => read.IsCompleted);

@@ -46,7 +46,8 @@ internal static class WorkloadSection
         foreach (ServiceBrief service in bad.Take(MaxServices))
         {
             string summary = OneLine.Of(service.Summary);
-            string state = summary.StartsWith(service.State + ":", StringComparison.Ordinal) ? "" : service.State + ": ";
+            string firstWord = summary.Split([':', ',', ' '], 2)[0];
+            string state = firstWord == service.State ? "" : service.State + ": ";
             output.WriteLine($"  {service.Name} ({service.RunningTasks}/{service.WantedTasks}) is {state}{summary}");
         }
         if (bad.Count > MaxServices)

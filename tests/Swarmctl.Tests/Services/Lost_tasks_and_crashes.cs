@@ -67,11 +67,13 @@ public sealed class Lost_tasks_and_crashes : IAsyncLifetime
             WaitingServices =
             {
                 Brief("a", "waiting", "no node"), Brief("b", "starting", ""), Brief("c", "unstable", "unstable: 3 crashes"),
+                Brief("d", "waiting", "waiting, because /srv is missing"),
             },
         };
 
         Assert.EndsWith(
-            "\nServices: 1 of 4 converged; 2 tasks lost, 1 node down\n  c (0/1) is unstable: 3 crashes\n  a (0/1) is waiting: no node\n",
+            "\nServices: 1 of 4 converged; 2 tasks lost, 1 node down\n  c (0/1) is unstable: 3 crashes\n  a (0/1) is waiting: no node\n"
+                + "  d (0/1) is waiting, because /srv is missing\n",
             (await _manager.RunAsync("cluster", "status")).Succeeds().Output,
             StringComparison.Ordinal);
     }

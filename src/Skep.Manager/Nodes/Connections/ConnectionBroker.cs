@@ -238,7 +238,8 @@ public sealed partial class ConnectionBroker(ClusterStore store, TimeProvider ti
             ? $"node {name} is a Docker Engine, which does not accept connections from managers: "
                 + $"run 'docker exec {task.Status.Container?.ContainerId}' on {name}"
             : node?.Status?.State == NodeStatus.Types.State.Ready
-            ? $"node {name} does not accept connections: its swarmd is too old or has just started; upgrade it or try again"
+            ? $"node {name} does not accept connections: its swarmd has just stopped or started, or is too old; "
+                + "try again, or upgrade it"
             : $"node {name} is {WireNames.Of(node?.Status?.State ?? default)}: start its swarmd, then try again";
     }
 

@@ -19,6 +19,7 @@ namespace Skep.Access.Calls;
 public static class CallCatalogue
 {
     private const string Session = "a session";
+    private const string LoggedInAdministrator = "the administrator role for the whole cluster, and a login instead of a token";
     private const string Reach = "the operator role, and permissions for what the service uses";
     private const string WholeStack = "the operator role and the secrets permission for the whole stack";
 
@@ -298,12 +299,12 @@ public static class CallCatalogue
         .. Own(
             nameof(People), static () => People.Descriptor,
             ("List", Read(Somewhere(Administer).Then(RequestChecks.HideOtherGrants))),
-            ("AllowOpenId", Write(Everywhere(Administer))),
+            ("AllowOpenId", Write(Checked<AllowOpenIdRequest>(LoggedInAdministrator, RequestChecks.AllowOpenId))),
             ("SetRole", Write(Checked<SetRoleRequest>(Administer.Name, RequestChecks.SetRole).Then(RequestChecks.HideOtherGrants)))),
         .. Own(
             nameof(Users), static () => Users.Descriptor,
             ("List", AtLeader(Everywhere(Administer))),
-            ("Put", Write(Everywhere(Administer))),
+            ("Put", Write(Checked<PutUserRequest>(LoggedInAdministrator, RequestChecks.PutUser))),
             ("Remove", Write(Checked<RemoveUserRequest>(Everywhere(Administer).Needs, RequestChecks.RemoveUser)))),
         .. Own(
             nameof(StreamsRights), static () => StreamsRights.Descriptor,

@@ -122,13 +122,22 @@ internal static class RequestChecks
         }
     }
 
-    // Otherwise a token could outlive its expiry, and a user could outlive being disabled at the provider.
+    public static void PutUser(Caller caller, PutUserRequest _)
+    {
+        caller.RequireEverywhere(Permission.Administer);
+        RequireLogin(caller, "add users or set passwords");
+    }
+
+    public static void AllowOpenId(Caller caller, AllowOpenIdRequest _)
+    {
+        caller.RequireEverywhere(Permission.Administer);
+        RequireLogin(caller, "allow a login by OpenID Connect");
+    }
+
+    // With a token of their own, users could outlive being disabled at the provider.
     public static void CreateToken(Caller caller, CreateTokenRequest request)
     {
-        if (caller.Session.TokenName.Length > 0)
-        {
-            throw Refusal.Denied("a token cannot create tokens: log in, or use the control socket");
-        }
+        RequireLogin(caller, "create tokens");
         request.User = request.User.Length > 0 ? request.User : caller.Person.Name;
         if (request.User != caller.Person.Name || StoredAccounts.Find(caller.View, request.User)?.Identity is not null)
         {
@@ -255,6 +264,15 @@ internal static class RequestChecks
         else if (StoredSessions.Find(caller.View, request.SessionId)?.Name != caller.Person.Name)
         {
             caller.RequireEverywhere(Permission.Administer, "ending another user's session");
+        }
+    }
+
+    // A credential that a token has created would outlive the token's expiry and revocation.
+    private static void RequireLogin(Caller caller, string action)
+    {
+        if (caller.Session.TokenName.Length > 0)
+        {
+            throw Refusal.Denied($"a token cannot {action}: log in, or use the control socket");
         }
     }
 

@@ -31,6 +31,19 @@ public sealed class An_API_token : TestConsole
         (await PostAsync(token, "ApiTokens/List")).Is(HttpStatusCode.Unauthorized, "token ci expired");
     }
 
+    [Theory]
+    [InlineData("Users/Put", """{"name": "ann", "password": "another password"}""")]
+    [InlineData("Users/Put", """{"name": "eve", "password": "another password", "is_new": true}""")]
+    [InlineData("People/AllowOpenId", """{"name": "ann"}""")]
+    public async Task Of_an_administrator_creates_no_login_that_would_outlive_it(string method, string request)
+    {
+        string session = await UserAsync("ann");
+        string token = await CreateAsync(session, "ci");
+
+        (await PostAsync(token, method, request)).Is(HttpStatusCode.Forbidden, "a token cannot");
+        (await PostAsync(session, method, request)).IsOk();
+    }
+
     [Fact]
     public async Task Is_managed_only_by_its_user_and_administrators_and_ends_with_its_user()
     {

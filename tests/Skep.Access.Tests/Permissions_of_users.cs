@@ -144,6 +144,7 @@ public sealed partial class Permissions_of_users : IAsyncLifetime
     [InlineData("administrator", "operator", "Control/CreateNetwork", "{'spec': {'driver_config': {'name': 'macvlan'}}}")]
     [InlineData("administrator", "operator", "Control/ListClusters", "{}")]
     [InlineData("administrator", AllOfA, "People/SetRole", "{'grant': {'role': 'VIEWER'}}")]
+    [InlineData("administrator", AllOfA, "People/SetRole", "{'name': 'Ann', 'grant': {'role': 'OPERATOR', 'label': 'team=a'}}")]
     [InlineData("administrator", AllOfA, "Users/Put", "{}")]
     [InlineData(AllOfA, "administrator for team=a", "People/SetRole", "{'grant': {'role': 'VIEWER', 'label': 'team=a', 'shell': true}}")]
     public void A_call_needs(string enough, string tooLittle, string method, string request) =>

@@ -210,10 +210,10 @@ internal static class RequestChecks
         var label = new Annotations { Labels = { [key] = value } };
         caller.Require(Permission.Administer, label, "this role");
 
-        // Without any user below administrator the loopback is trusted again, and with it this user's tasks.
-        if (request.Grant.Role == Grant.Types.Role.None && request.Name.Equals(caller.Person.Name, StringComparison.OrdinalIgnoreCase))
+        // The user could not undo it. And without any user below administrator the loopback is trusted again, with this user's tasks.
+        if (!Permission.Administer.IsIn(request.Grant) && request.Name.Equals(caller.Person.Name, StringComparison.OrdinalIgnoreCase))
         {
-            caller.RequireEverywhere(Permission.Administer, "removing your own role");
+            caller.RequireEverywhere(Permission.Administer, "lowering or removing your own role");
         }
         Permission[] extras = [Permission.Shell, Permission.Screens, Permission.Secrets];
         foreach (Permission permission in extras.Where(p => p.IsIn(request.Grant)))

@@ -27,6 +27,9 @@ public sealed record CoordinationOptions
     /// <summary>Whether a verified certificate belongs to a superuser.</summary>
     public Func<X509Certificate2, bool> IsSuperuser { get; init; } = static _ => false;
 
+    /// <summary>A znode whose children only superusers may create, change or delete through this member; null for none.</summary>
+    public string? ReservedParent { get; init; }
+
     /// <summary>Whether passwords are accepted on unencrypted connections.</summary>
     public bool AllowPasswordsInClear { get; init; }
 

@@ -1,10 +1,12 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Skep.Coordination.Auditing;
 using Skep.Coordination.Inspection;
 using Skep.Coordination.Replication;
 using Skep.Coordination.Serving;
 using Skep.Coordination.Sockets;
+using Skep.Linux;
 using Skep.Raft;
 
 namespace Skep.Coordination;
@@ -54,6 +56,7 @@ public sealed class CoordinationService : IAsyncDisposable
             {
                 LinearizableReads = options.LinearizableReads,
                 EnforceQuotas = options.EnforceQuotas,
+                ReservedParent = options.ReservedParent,
                 MaxFrameBytes = options.MaxBufferBytes,
                 PasswordOf = options.SaslUsers is { } users ? user => users.GetValueOrDefault(user) : null,
                 Audit = options is { AuditFile: not null, Listen: not null } ? line => _audit?.Add(line) : null,
@@ -96,7 +99,7 @@ public sealed class CoordinationService : IAsyncDisposable
     public IPEndPoint? Endpoint => _listener?.Endpoint;
 
     /// <summary>Starts serving clients, if an address is configured.</summary>
-    /// <exception cref="System.Net.Sockets.SocketException">The address cannot be listened on.</exception>
+    /// <exception cref="SocketException">The address cannot be listened on.</exception>
     /// <exception cref="IOException">The audit log cannot be written.</exception>
     /// <exception cref="UnauthorizedAccessException">Write permission for the audit log is missing.</exception>
     public Task StartAsync(ReplicaGroup group, CancellationToken ct)
@@ -113,10 +116,22 @@ public sealed class CoordinationService : IAsyncDisposable
         return Task.CompletedTask;
     }
 
+    /// <summary>Opens a connection for a client in this process, which is a superuser and uses no TLS.</summary>
+    /// <exception cref="IOException">This member serves no clients yet.</exception>
+    public Stream ConnectAsSuperuser()
+    {
+        Listener listener = _listener ?? throw new IOException("coordination has not started");
+        (Socket ofClient, Socket ofMember) = UnixSocket.Pair();
+
+        // The listener logs its errors, and waits for it when it stops.
+        _ = listener.ServeOwnAsync(ofMember);
+        return new NetworkStream(ofClient, ownsSocket: true);
+    }
+
     /// <summary>Serves a client that a node relays, with the TLS, limits and authentication of <see cref="Endpoint"/>.</summary>
     /// <param name="socket">Carries the client's bytes. It is closed afterward.</param>
     /// <param name="from">The client's address for ACLs, limits and logs.</param>
-    public Task ServeRelayedAsync(System.Net.Sockets.Socket socket, IPEndPoint from) =>
+    public Task ServeRelayedAsync(Socket socket, IPEndPoint from) =>
         (_listener ?? throw new InvalidOperationException("this member serves no clients")).ServeRelayedAsync(socket, from);
 
     /// <summary>

@@ -15,7 +15,7 @@ namespace Skep.Offers;
 internal sealed class MasterZnode(Func<CoordinationClientOptions> options, Func<MasterInfo?> master, TimeProvider time, ILogger logger)
     : ManagerLoop(time, logger)
 {
-    private const string Directory = "/mesos";
+    private const string Directory = OffersOptions.MasterDirectory;
     private const string Prefix = "json.info_";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);

@@ -8,6 +8,9 @@ namespace Skep.Offers;
 /// <summary>How a manager serves frameworks.</summary>
 public sealed record OffersOptions
 {
+    /// <summary>The znode below which frameworks look for the leader.</summary>
+    public const string MasterDirectory = "/mesos";
+
     public required string ClusterId { get; init; }
 
     /// <summary>Where it listens; null if nowhere.</summary>

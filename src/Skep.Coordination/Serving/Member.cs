@@ -87,7 +87,7 @@ internal sealed class Member : IOutcomes
         _contact = new LeaderContact(_begunMs);
         _duties = new LeaderDuties(options, _replica, _expiry, _stats, _outbox);
         _upkeep = new ConnectionUpkeep(_clients, _requests, _contact, _closer, _stats, _outbox);
-        _ownNode = new OwnNodeGuard(_replica, _clients, _requests, _audit, _outbox);
+        _ownNode = new OwnNodeGuard(options.ReservedParent, _replica, _clients, _requests, _audit, _outbox);
         _ensemble = new EnsembleNode(options, consensus, _replica, _requests, _outbox);
         _raises = new SequenceRaises(consensus, _outbox);
         _quotas = new QuotaNotices(_stats, _outbox);

@@ -22,6 +22,9 @@ internal sealed record MemberOptions
     /// <summary>Whether hard quotas refuse writes while this member leads.</summary>
     public bool EnforceQuotas { get; init; }
 
+    /// <inheritdoc cref="CoordinationOptions.ReservedParent"/>
+    public string? ReservedParent { get; init; }
+
     /// <summary>Returns the password of a SASL user, or null for an unknown one. null disables SASL.</summary>
     public Func<string, string?>? PasswordOf { get; init; }
 

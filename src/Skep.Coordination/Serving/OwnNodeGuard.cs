@@ -1,20 +1,27 @@
 using System.Buffers;
+using System.Text;
 using Skep.Coordination.Access;
 using Skep.Coordination.Replication;
+using Skep.Coordination.Tree;
 using Skep.Jute;
 
 namespace Skep.Coordination.Serving;
 
 /// <summary>
-/// Protects the node <c>/skep</c>, which contains the cluster's own nodes. The root's ACL would let any client delete it. Such a delete is
-/// rejected before it becomes a command, because members of earlier builds would apply it, and all members must behave alike.
+/// Protects the cluster's own nodes where ACLs cannot: the root's ACL lets any client delete <c>/skep</c>, and managers of earlier releases
+/// write below the reserved parent as anonymous clients. A write is rejected before it becomes a command, because members of earlier builds
+/// would apply it, and all members must behave alike.
 /// </summary>
-internal sealed class OwnNodeGuard(Replica replica, ClientTable clients, RequestPipeline requests, AuditTrail audit, Outbox outbox)
+/// <param name="reservedParent">A node whose children only superusers may write; null for none.</param>
+internal sealed class OwnNodeGuard(
+    string? reservedParent, Replica replica, ClientTable clients, RequestPipeline requests, AuditTrail audit, Outbox outbox)
 {
     private static readonly Acl[] Readable = [new((int)Permissions.Read, new AclId("world", "anyone"))];
 
     // The path as encoded in requests, with its length prefix.
     private static readonly byte[] PathInRequests = [0, 0, 0, (byte)Member.OwnPath.Length, .. "/skep"u8];
+
+    private readonly byte[]? _reservedPrefix = reservedParent is null ? null : Encoding.UTF8.GetBytes(reservedParent + "/");
 
     /// <summary>Creates the node if it is missing. Called on the leader.</summary>
     public void Create()
@@ -25,17 +32,17 @@ internal sealed class OwnNodeGuard(Replica replica, ClientTable clients, Request
         }
     }
 
-    /// <summary>Refuses a request that would delete the node, unless a superuser sent it. Returns whether it did.</summary>
+    /// <summary>Refuses a request with a protected write, unless a superuser sent it. Returns whether it did.</summary>
     public bool TryRefuse(Connection connection, RequestHeader header, ReadOnlyMemory<byte> body, long nowMs)
     {
         var op = (OpCode)header.Type;
-        if (op is not (OpCode.Delete or OpCode.Multi) || body.Span.IndexOf(PathInRequests) < 0)
+        if (!MayBeProtected(op, body.Span))
         {
             return false;
         }
         var reader = new JuteReader(body);
-        IReadOnlyList<MultiOp> ops = op == OpCode.Multi ? MultiRequest.Read(ref reader).Ops : [MultiOp.Read(op, ref reader)];
-        int at = ops.TakeWhile(static part => part is not { Type: OpCode.Delete, Path: Member.OwnPath }).Count();
+        IReadOnlyList<MultiOp> ops = op == OpCode.Multi ? MultiRequest.Read(ref reader).Ops : [Requests.ReadWrite(op, ref reader)];
+        int at = ops.TakeWhile(part => !IsProtected(part)).Count();
         if (at == ops.Count || AccessRules.IsSuper(clients.IdentitiesOf(connection)))
         {
             return false;
@@ -56,4 +63,12 @@ internal sealed class OwnNodeGuard(Replica replica, ClientTable clients, Request
         audit.AddRefused(connection, op, body, ErrorCode.NoAuth);
         return true;
     }
+
+    // Searches the bytes, so that most requests need not be parsed again.
+    private bool MayBeProtected(OpCode op, ReadOnlySpan<byte> body) =>
+        (op is OpCode.Delete or OpCode.Multi && body.IndexOf(PathInRequests) >= 0)
+        || (op != OpCode.CloseSession && _reservedPrefix is not null && body.IndexOf(_reservedPrefix) >= 0);
+
+    private bool IsProtected(MultiOp write) => write is { Type: OpCode.Delete, Path: Member.OwnPath }
+        || (write.Type != OpCode.Check && reservedParent is not null && ZnodePath.Parent(write.Path) == reservedParent);
 }

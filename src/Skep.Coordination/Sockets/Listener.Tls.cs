@@ -52,7 +52,7 @@ internal sealed partial class Listener
             identities.Add(new AclId("x509", Access.SubjectName.Of(certificate.SubjectName)));
             if (_options.IsSuperuser(certificate))
             {
-                identities.Add(new AclId("super", "manager"));
+                identities.Add(Manager);
             }
         }
         return secured;

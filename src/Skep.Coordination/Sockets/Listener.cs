@@ -16,6 +16,8 @@ internal sealed partial class Listener : IAsyncDisposable
     /// <summary>Up to this many connections are served on the socket's I/O thread; more use the thread pool.</summary>
     private const int FewConnections = 16;
 
+    private static readonly AclId Manager = new("super", "manager");
+
     private readonly CoordinationOptions _options;
     private readonly Member _member;
     private readonly ConcurrentDictionary<IPAddress, int> _perAddress = [];
@@ -42,6 +44,14 @@ internal sealed partial class Listener : IAsyncDisposable
     /// <summary>Serves a client that a node relays. Its bytes were encrypted between the nodes, so it may send passwords.</summary>
     public Task ServeRelayedAsync(Socket socket, IPEndPoint from) =>
         _server.AdoptAsync(socket, (_, ct) => ServeAsync(socket, from.Address, from.ToString(), isPrivate: true, ct));
+
+    /// <summary>Serves a client in this process as a superuser, without TLS. It does not count toward the limits.</summary>
+    public Task ServeOwnAsync(Socket socket) => _server.AdoptAsync(socket, (_, _) =>
+    {
+        string address = IPAddress.Loopback.ToString();
+        var peer = new ConnectionPeer(address, $"{address}:0", [new("ip", address), Manager], MayProveByPassword: true);
+        return new ClientSocket(_member, socket, new NetworkStream(socket, ownsSocket: true), peer, isOneOfFew: false).RunAsync();
+    });
 
     private Task ServeAsync(Socket socket, CancellationToken ct)
     {

@@ -10,6 +10,8 @@ using Skep.Manager.Backups;
 using Skep.Node.Addresses;
 using Skep.Node.Relay;
 using Skep.Node.Services.Coordination;
+using Skep.Node.Services.Offers;
+using Skep.Offers;
 using Skep.Specs.Labels;
 using Skep.Store.Groups;
 
@@ -48,6 +50,11 @@ internal sealed partial class CoordinationOnManager : IManagerService
         {
             _how = _how with { AdvertisedHost = advertisedHost };
         }
+        if (OffersFlags.Listener.Listen(_flags) is not null)
+        {
+            // Frameworks send their passwords to the master that they find there.
+            _how = _how with { ReservedParent = OffersOptions.MasterDirectory };
+        }
         _service = new CoordinationService(_how, node.Time, node.Logs);
         Groups = [new ServiceGroupPlan("coordination", _service.GroupOptions, _service.Machine)];
     }
@@ -78,6 +85,9 @@ internal sealed partial class CoordinationOnManager : IManagerService
             LogInsecure(_logger, listen);
         }
     }
+
+    /// <inheritdoc cref="CoordinationService.ConnectAsSuperuser"/>
+    public Stream ConnectAsSuperuser() => _service.ConnectAsSuperuser();
 
     public Task? ServeRelay(BuiltInService service, Stream relay, IPEndPoint client, CancellationToken ct) =>
         service != BuiltInService.Coordination ? null

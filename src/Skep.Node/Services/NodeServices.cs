@@ -48,8 +48,9 @@ public static class NodeServices
         var streams = new StreamsOnManager(node);
         var access = new AccessOnManager(node, streams.Credentials);
         var console = new ConsoleOnManager(node, access.Gateway);
+        var coordination = new CoordinationOnManager(node);
 
         // Services stop in this order, and offers use coordination and users' passwords until they do.
-        return [new OffersOnManager(node, access.BasicLogins), new CoordinationOnManager(node), streams, console, access];
+        return [new OffersOnManager(node, access.BasicLogins, coordination), coordination, streams, console, access];
     }
 }

@@ -1,12 +1,10 @@
 using System.CommandLine;
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Skep.Access.Accounts;
 using Skep.Api;
 using Skep.Coordination.Client;
-using Skep.Identity.Tls;
 using Skep.Manager.Loops;
 using Skep.Node.Addresses;
 using Skep.Node.Services.Coordination;
@@ -23,14 +21,15 @@ internal sealed class OffersOnManager : IManagerService
     private const int SessionTimeoutMs = 10_000;
 
     private readonly ServiceContext _node;
+    private readonly CoordinationOnManager _coordination;
     private readonly OffersService _offers;
     private readonly RestrictedUsers _restrictedUsers;
     private (ulong Member, string NodeId)? _leader;
 
     /// <exception cref="NodeStartException">A flag is invalid.</exception>
-    public OffersOnManager(ServiceContext node, BasicLogins logins)
+    public OffersOnManager(ServiceContext node, BasicLogins logins, CoordinationOnManager coordination)
     {
-        (_node, _restrictedUsers) = (node, new(node.Store.Store));
+        (_node, _coordination, _restrictedUsers) = (node, coordination, new(node.Store.Store));
         ParseResult flags = node.Options.ServiceFlags;
         var options = new OffersOptions
         {
@@ -39,7 +38,7 @@ internal sealed class OffersOnManager : IManagerService
             Leader = Leader,
             LogIn = logins.CheckAsync,
             HasRestrictedUsers = _restrictedUsers.Exist,
-            Coordination = CoordinationFlags.Listener.Listen(flags) is { } coordination ? () => OwnCoordination(coordination) : null,
+            Coordination = CoordinationFlags.Listener.Listen(flags) is { } address ? () => OwnCoordination(address) : null,
         };
         if (OffersFlags.Listener.Listen(flags) is { } listen)
         {
@@ -106,18 +105,11 @@ internal sealed class OffersOnManager : IManagerService
         return found;
     });
 
-    // The listener is this process's own, so its certificate needs no check.
     private CoordinationClientOptions OwnCoordination(IPEndPoint listen) => new()
     {
         Servers = [ListenAddress.FromHere(listen)],
+        ConnectCallback = (_, _, _) => Task.FromResult(_coordination.ConnectAsSuperuser()),
         SessionTimeoutMs = SessionTimeoutMs,
-        Tls = CoordinationFlags.Listener.HasTls(_node.Options.ServiceFlags) ? WithoutProtocols(ClientTls.Unverified()) : null,
         TimeProvider = _node.Time,
     };
-
-    private static SslClientAuthenticationOptions WithoutProtocols(SslClientAuthenticationOptions tls)
-    {
-        tls.ApplicationProtocols = null;
-        return tls;
-    }
 }

@@ -51,6 +51,27 @@ public sealed class Real_frameworks
         Directory.Delete(gate, recursive: true);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Find_only_the_leader_because_other_clients_cannot_publish_one(bool hasTls)
+    {
+        await using var c = new SkepCluster();
+        string port = $"{Ports.Free()}";
+        await c.FoundAsync([.. Port(), "--coordination", port, .. hasTls ? ["--coordination-tls"] : Array.Empty<string>()]);
+        string root = Path.Combine((await c.LeaderAsync()).StateDirectory, "certificates", "swarm-root-ca.crt");
+        string[] server = ["--server", $"127.0.0.1:{port}", .. hasTls ? ["--tls-ca", root] : Array.Empty<string>()];
+        await Wait.Until(
+            "the leader is published",
+            async () => (await c.CtlAsync(["coordination", "ls", "/mesos", .. server])).Output
+                .Contains("json.info_", StringComparison.Ordinal),
+            c.LogsAsync);
+
+        await c.CtlAsync(["coordination", "create", "/mesos/json.info_0", "{}", .. server]);
+
+        Assert.Matches(@"^json\.info_\d{10}\s*$", await c.OkAsync(["coordination", "ls", "/mesos", .. server]));
+    }
+
     [Fact]
     public async Task From_npm_run_a_process_through_a_manager_that_does_not_lead()
     {

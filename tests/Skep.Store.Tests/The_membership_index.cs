@@ -29,6 +29,23 @@ public sealed class The_membership_index : IDisposable
         Assert.Null(_store.Membership.RoleOf("n"));
     }
 
+    [Theory]
+    [InlineData("manager", true, false)]
+    [InlineData("worker", false, true)]
+    [InlineData("unknown", true, true)]
+    [InlineData("unknown", false, false)]
+    public async Task Of_the_leader_takes_an_unknown_node_for_a_former_manager(string nodeId, bool isLeader, bool isFormer)
+    {
+        await _store.UpdateAsync(static tx =>
+        {
+            tx.Create(new Cluster { Id = "c" });
+            tx.Create(new Node { Id = "manager", Role = NodeRole.Manager });
+            tx.Create(new Node { Id = "worker", Role = NodeRole.Worker });
+        });
+
+        Assert.Equal(isFormer, _store.Membership.IsFormerManager(nodeId, isLeader));
+    }
+
     [Fact]
     public async Task Is_replaced_by_a_snapshot()
     {

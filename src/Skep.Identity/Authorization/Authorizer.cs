@@ -93,6 +93,11 @@ public static class Authorizer
             return Removed(original.CommonName);
         }
 
+        if (CheckStillManager(original.CommonName, roles, cluster) is { } formerManager)
+        {
+            return formerManager;
+        }
+
         caller = new CallerIdentity(
             original.CommonName,
             original.OrganizationalUnits,
@@ -124,11 +129,12 @@ public static class Authorizer
             return $"{Denied}remote certificate not part of organization: {cluster.ClusterId}";
         }
 
-        // A former manager may still do what workers may do, including the renewal of its certificate.
-        return !roles.Contains(RoleNames.Worker) && cluster.IsFormerManager(certificate.CommonName)
-            ? $"{Denied}node {certificate.CommonName} is no longer a manager"
-            : null;
+        return CheckStillManager(certificate.CommonName, roles, cluster);
     }
+
+    // A former manager may still do what workers may do, including the renewal of its certificate.
+    private static string? CheckStillManager(string nodeId, IReadOnlyList<string> roles, ClusterMembership cluster) =>
+        !roles.Contains(RoleNames.Worker) && cluster.IsFormerManager(nodeId) ? $"{Denied}node {nodeId} is no longer a manager" : null;
 
     // Only a manager is trusted to name the original address of a caller without a certificate.
     private static string? ForeignOrigin(

@@ -253,7 +253,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         ? ClusterMembership.Of(cluster)
         : new ClusterMembership(_node.Identity.Current.ClusterId, static _ => false)) with
     {
-        IsFormerManager = id => Store.Store.Membership.RoleOf(id) == NodeRole.Worker,
+        IsFormerManager = id => Store.Store.Membership.IsFormerManager(id, Store.Members.View.IsLeading),
     };
 
     private string LocalAddressOf(ServerCallContext context) =>

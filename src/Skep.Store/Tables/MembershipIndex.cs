@@ -23,6 +23,14 @@ public sealed class MembershipIndex
     /// <summary>The role of a node; null if there is no such node.</summary>
     public NodeRole? RoleOf(string nodeId) => _roles.TryGetValue(nodeId, out NodeRole role) ? role : null;
 
+    /// <summary>
+    /// Whether a node's manager certificate has lost its permissions. The blacklist lacks a manager that joined after a restored backup, or
+    /// that 0.2.0 removed long ago, and such a manager can renew its certificate itself.
+    /// </summary>
+    /// <param name="isLeader">Whether this is the leader's store. A follower's may not have a new manager yet.</param>
+    public bool IsFormerManager(string nodeId, bool isLeader) =>
+        RoleOf(nodeId) is { } role ? role == NodeRole.Worker : isLeader && _cluster is not null;
+
     internal void Note(IStoreObject changed, bool isRemoved)
     {
         switch (changed)

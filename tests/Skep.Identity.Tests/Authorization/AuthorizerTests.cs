@@ -117,6 +117,17 @@ public sealed class AuthorizerTests
     }
 
     [Fact]
+    public void A_follower_that_forwards_a_former_managers_call_does_not_restore_its_permissions()
+    {
+        ClusterMembership ofLeader = Cluster with { IsFormerManager = static id => id == "former" };
+        Metadata forwarded = Forward(Manager with { CommonName = "former" });
+
+        Refused(
+            "Permission denied: node former is no longer a manager", () => Authorizer.Authorize(Manager, forwarded, ForManagers, ofLeader));
+        Assert.Equal("former", Authorizer.Authorize(Manager, forwarded, ForNodes, ofLeader).NodeId);
+    }
+
+    [Fact]
     public void A_forwarded_call_of_a_removed_node_is_refused() => Refused(
         "Permission denied: node removed was removed from swarm",
         () => Authorizer.Authorize(Manager, Forward(Worker with { CommonName = "removed" }), ForNodes, Cluster));

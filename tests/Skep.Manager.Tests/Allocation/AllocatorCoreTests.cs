@@ -51,7 +51,7 @@ public sealed class AllocatorCoreTests : IDisposable
 
         await AllocateAsync();
         Assert.Equal(TaskState.New, Get<SwarmTask>("t").Status.State);
-        Assert.Equal("port '8080' is already in use by service 'a' (a) as an ingress port", Get<SwarmTask>("t").Status.Err);
+        Assert.Equal("port '8080' is already in use by another service as an ingress port", Get<SwarmTask>("t").Status.Err);
         Assert.Empty((await AllocateAsync()).OfType<ServiceAllocation>());
 
         await _store.UpdateAsync(tx => tx.Remove<Service>("a"), TestContext.Current.CancellationToken);
@@ -181,7 +181,7 @@ public sealed class AllocatorCoreTests : IDisposable
 
         await AllocateAsync();
 
-        Assert.Equal("network b: subnet 10.0.0.0/16 overlaps with network a", Get<SwarmTask>("t").Status.Err);
+        Assert.Equal("network b: subnet 10.0.0.0/16 overlaps with subnet 10.0.1.0/24 of another network", Get<SwarmTask>("t").Status.Err);
     }
 
     [Fact]

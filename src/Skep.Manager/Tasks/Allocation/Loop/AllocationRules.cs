@@ -30,7 +30,7 @@ internal sealed class AllocationRules(PortTable ports, NetworkTable networks, Ow
     public ServiceAllocation? Allocate(Service service, Dictionary<string, string> refusals, out string? error)
     {
         var endpoint = new Endpoint { Spec = service.Spec?.Endpoint?.Clone() ?? new() };
-        if (PublishedPorts.Allocate(ports, service, NameOf, out error) is not { } published)
+        if (PublishedPorts.Allocate(ports, service, out error) is not { } published)
         {
             return null;
         }
@@ -127,8 +127,6 @@ internal sealed class AllocationRules(PortTable ports, NetworkTable networks, Ow
     private static bool HasVirtualIps(Service service) => service.Spec?.Endpoint?.Mode is null or EndpointSpec.Types.ResolutionMode.Vip;
 
     private static TaskRefusal? Refuse(SwarmTask task, string why) => task.Status?.Err == why ? null : new(task, why);
-
-    private string NameOf(string serviceId) => services.GetValueOrDefault(serviceId)?.Spec?.Annotations?.Name ?? serviceId;
 
     private Network? FindNetwork(string target, Dictionary<string, string> refusals, out string? error)
     {

@@ -243,10 +243,14 @@ internal sealed class NetworkTable
                 {
                     return $"subnet {config.Subnet} is invalid, expected an address and a prefix length, e.g. 10.20.0.0/24";
                 }
-                if (taken.Any(wanted.Overlaps) || Overlapping(wanted) is not null)
+                if (Overlapping(wanted) is { } other)
                 {
-                    return $"subnet {wanted} overlaps with "
-                        + $"{(Overlapping(wanted) is { } other ? $"network {other}" : "another subnet of this network")}";
+                    // The network's name is left out, because it may be another team's.
+                    return $"subnet {wanted} overlaps with subnet {other} of another network";
+                }
+                if (taken.Exists(wanted.Overlaps))
+                {
+                    return $"subnet {wanted} overlaps with another subnet of this network";
                 }
                 subnet = wanted;
             }
@@ -296,8 +300,8 @@ internal sealed class NetworkTable
         return null;
     }
 
-    private string? Overlapping(Subnet subnet) =>
-        _entries.Values.FirstOrDefault(e => e.Pools.Exists(p => p.Subnet.Overlaps(subnet)))?.Network.Spec.Annotations.Name;
+    private Subnet? Overlapping(Subnet subnet) =>
+        _entries.Values.SelectMany(static e => e.Pools).FirstOrDefault(pool => pool.Subnet.Overlaps(subnet))?.Subnet;
 
     // The first subnet of the first pool is reserved for ingress.
     private Subnet? FreeSubnet(List<Subnet> taken, bool isV6, bool ingress)

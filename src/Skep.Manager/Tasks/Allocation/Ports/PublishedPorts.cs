@@ -18,10 +18,9 @@ internal static class PublishedPorts
     /// Releases the service's ports and reserves those in its spec. A port that was assigned automatically stays the same.
     /// </summary>
     /// <param name="table">The ports of all services.</param>
-    /// <param name="nameOf">Returns the name of a service by its id.</param>
-    /// <param name="error">Why a port cannot be assigned, in SwarmKit's words.</param>
+    /// <param name="error">Why a port cannot be assigned. It names no other service, which may be another team's.</param>
     /// <returns>The ports, in the order of the spec. If there is an error, null, and nothing is reserved.</returns>
-    public static List<PortConfig>? Allocate(PortTable table, Service service, Func<string, string> nameOf, out string? error)
+    public static List<PortConfig>? Allocate(PortTable table, Service service, out string? error)
     {
         RepeatedField<PortConfig> requested = service.Spec?.Endpoint?.Ports ?? [];
         List<PortConfig?> had = Match(requested, service.Endpoint?.Ports ?? []);
@@ -45,7 +44,7 @@ internal static class PublishedPorts
                 table.Free(service.Id);
                 error = holder == service.Id
                     ? $"port '{requested[i].PublishedPort}' is published twice by the service; publish each port once"
-                    : $"port '{requested[i].PublishedPort}' is already in use by service '{nameOf(holder)}' ({holder}) as an ingress port";
+                    : $"port '{requested[i].PublishedPort}' is already in use by another service as an ingress port";
                 return null;
             }
         }

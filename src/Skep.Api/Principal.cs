@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Grpc.Core;
 
 namespace Skep.Api;
@@ -17,8 +18,15 @@ public sealed record Principal(string Name, string Address = "", bool IsUser = f
     /// <summary>The account on its manager of a client of the control socket; empty if it is not known.</summary>
     public string SystemUser { get; init; } = "";
 
+    /// <summary>A user's roles, as the responding manager knows them; empty if the user's console has not sent the session.</summary>
+    public IReadOnlyList<V1.Grant> Grants { get; init; } = [];
+
     /// <summary>Who revisions and deployments name as their author.</summary>
     public string Author => SystemUser.Length > 0 ? $"{SystemUser} {Name}" : Name;
+
+    /// <summary>Whether an error may name an object with these labels.</summary>
+    public bool Sees(Annotations? target) =>
+        !IsUser || Grants.Any(grant => grant.Label.Length == 0 || new LabelScope([grant.Label]).Allows(target));
 
     /// <summary>A client of the control socket with its account.</summary>
     public static Principal OfSystemUser(string user) =>

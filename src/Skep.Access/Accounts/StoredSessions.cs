@@ -65,11 +65,13 @@ internal static class StoredSessions
         {
             throw Refusal.NotLoggedIn("the session was created from another address or in another browser: log in again");
         }
-        Person? person = session.IsGuest
-            ? new Person { Name = session.Name, Grants = { StoredAccounts.AllPermissions } }
-            : StoredAccounts.Find(view, session.Name)?.Person;
-        return (person ?? throw Refusal.NotLoggedIn("the user has been removed"), session);
+        return (UserOf(view, session) ?? throw Refusal.NotLoggedIn("the user has been removed"), session);
     }
+
+    /// <summary>A session's user with the current grants; null if the user has been removed.</summary>
+    public static Person? UserOf(IStoreView view, LoginSession session) => session.IsGuest
+        ? new Person { Name = session.Name, Grants = { StoredAccounts.AllPermissions } }
+        : StoredAccounts.Find(view, session.Name)?.Person;
 
     private static bool HasExpired(LoginSession session, DateTimeOffset now) => session.ExpiresAt.ToDateTimeOffset() <= now;
 }

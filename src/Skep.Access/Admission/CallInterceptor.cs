@@ -102,10 +102,15 @@ public sealed class CallInterceptor(ClusterStore store, AuditService audit, Time
     }
 
     // Not Unauthenticated: a new leader may not have applied the login yet, and the page would discard its token.
-    private Principal UserOf(string token) =>
-        store.Read(view => StoredSessions.Find(view, Tokens.Hash(token)) ?? StoredTokens.SessionOf(view, token, new())) is { } session
-            ? new(Principal.NameOf(session), session.Client.Address, IsUser: true)
-            : throw Refusal.Of(StatusCode.Unavailable, "the leader does not know this session: try again");
+    private Principal UserOf(string token) => store.Read(view =>
+    {
+        LoginSession session = StoredSessions.Find(view, Tokens.Hash(token)) ?? StoredTokens.SessionOf(view, token, new())
+            ?? throw Refusal.Of(StatusCode.Unavailable, "the leader does not know this session: try again");
+        return new Principal(Principal.NameOf(session), session.Client.Address, IsUser: true)
+        {
+            Grants = StoredSessions.UserOf(view, session)?.Grants ?? [],
+        };
+    });
 
     private AuditEntry Describe(ApiMethod method, object? request, ServerCallContext context)
     {

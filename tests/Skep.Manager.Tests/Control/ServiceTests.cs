@@ -2,8 +2,6 @@ using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
-using Skep.Api;
-using Skep.Manager.Tests.Support;
 using Mode = Docker.Swarmkit.V1.PortConfig.Types.PublishMode;
 using Rollback = Docker.Swarmkit.V1.UpdateServiceRequest.Types.Rollback;
 
@@ -147,21 +145,6 @@ public sealed class ServiceTests : IDisposable
         Service other = await _cluster.CreateService(ControlCluster.ServiceSpec("other"));
         await ControlCluster.Refused(
             StatusCode.InvalidArgument, words, () => _cluster.UpdateService(other, s => s.Endpoint = Publishing("x", wanted).Endpoint));
-    }
-
-    [Theory]
-    [InlineData("shop", "service 'holder'")]
-    [InlineData("bank", "another service")]
-    public async Task A_port_conflict_names_no_service_of_another_team(string team, string named)
-    {
-        ServiceSpec holder = Publishing("holder", Mode.Ingress), wanted = Publishing("other", Mode.Ingress);
-        (holder.Annotations.Labels["team"], wanted.Annotations.Labels["team"]) = (team, "shop");
-        await _cluster.CreateService(holder);
-        using var call = Call.FromManager(ControlCluster.ManagerId);
-        call.UserState[Principal.Key] = new Principal("operator", IsUser: true);
-
-        await ControlCluster.RefusedAbout(
-            StatusCode.InvalidArgument, $"already in use by {named}", () => _cluster.Api.CreateService(new() { Spec = wanted }, call));
     }
 
     [Fact]

@@ -44,7 +44,8 @@ public sealed class The_audit_log : TestConsole
             CallCatalogue.Get("TaskConnections/Exec"), shell, AsyncEnumerable.Empty<IMessage>(), static (_, _) => Task.CompletedTask, ann,
             default);
 
-        Assert.Equal(new Principal("ann", "127.0.0.1", IsUser: true), Tasks.Caller);
+        Assert.Equal(new Principal("ann", "127.0.0.1", IsUser: true), Tasks.Caller! with { Grants = [] });
+        Assert.Equal([Grants.Parse("administrator+shell")], Tasks.Caller.Grants);
         Assert.Equal(["ann|shell /bin/sh"], await EntriesAsync("Exec"));
     }
 

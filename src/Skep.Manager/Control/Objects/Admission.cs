@@ -41,8 +41,8 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
     /// <summary>The author of the revisions that it records; null in a plan, which records none.</summary>
     public ChangeAuthor? Author { get; init; }
 
-    /// <summary>Whether a user calls, of whose roles only this is known: they cover the spec.</summary>
-    public bool IsForUser { get; init; }
+    /// <summary>The caller of the control API. Plans and deployments carry their caller's labels themselves.</summary>
+    public Principal Caller { get; init; } = Principal.ControlSocket;
 
     /// <summary>The ports that a service asks for, and those that it was assigned.</summary>
     public static IEnumerable<PortConfig> PortsOf(Service service) =>
@@ -271,10 +271,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         }
     }
 
-    // Roles are bound to labels, so one that covers a spec also covers each service that has all its labels.
-    private bool IsHidden(Service other, ServiceSpec spec) => IsForUser
-        ? spec.Annotations?.Labels.Except(other.Spec?.Annotations?.Labels ?? []).Any() == true
-        : visible?.Allows(other.Spec?.Annotations) == false;
+    private bool IsHidden(Service other) => !Caller.Sees(other.Spec?.Annotations) || visible?.Allows(other.Spec?.Annotations) == false;
 
     private string? FindHolder(ServiceSpec spec, string networkId, IPAddress address)
     {
@@ -284,7 +281,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         {
             return null;
         }
-        return IsHidden(holder, spec) ? "another service" : $"service {holder.Spec.Annotations?.Name}";
+        return IsHidden(holder) ? "another service" : $"service {holder.Spec.Annotations?.Name}";
 
         bool HasVirtualIp(Service service) =>
             service.Endpoint?.VirtualIps.Any(vip => vip.NetworkId == networkId && address.Equals(FixedAddresses.Parse(vip.Addr))) == true;
@@ -343,7 +340,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
                 if (wanted.TryGetValue((port.PublishedPort, port.Protocol), out (Mode Mode, SpecErrors At) mine)
                     && (mine.Mode == Mode.Ingress || port.PublishMode == Mode.Ingress))
                 {
-                    string user = IsHidden(other, spec)
+                    string user = IsHidden(other)
                         ? "another service"
                         : $"service '{other.Spec?.Annotations?.Name}' ({other.Id})";
                     string kind = port.PublishMode == Mode.Ingress ? "an ingress port" : "a host-published port";

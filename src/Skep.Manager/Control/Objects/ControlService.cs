@@ -59,7 +59,7 @@ public sealed partial class ControlService : Contract.ControlBase
         errors.ThrowFirst();
         T? admitted = null;
         var caller = Principal.Of(context);
-        await WriteAsync(tx => admitted = admit(new(tx, errors, Now) { Author = new(caller.Author), IsForUser = caller.IsUser }), context);
+        await WriteAsync(tx => admitted = admit(new(tx, errors, Now) { Author = new(caller.Author), Caller = caller }), context);
         errors.ThrowFirst();
         return admitted!;
     }

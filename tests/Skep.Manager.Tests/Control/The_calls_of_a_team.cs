@@ -1,0 +1,66 @@
+using Docker.Swarmkit.V1;
+using Grpc.Core;
+using Skep.Api;
+using Skep.Manager.Tests.Support;
+using Grant = Skep.V1.Grant;
+
+namespace Skep.Manager.Tests.Control;
+
+/// <summary>The manager that a user has called has authorized these calls, and the leader gets them.</summary>
+public sealed class The_calls_of_a_team : IDisposable
+{
+    private readonly ControlCluster _cluster = new();
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Theory]
+    [InlineData("team=shop", "another service")]
+    [InlineData("team=bank", "service 'holder'")]
+    [InlineData("", "service 'holder'")]
+    public async Task Name_the_holder_of_a_port_only_if_the_user_may_see_it(string viewed, string named)
+    {
+        ServiceSpec holder = SpecOf("holder", "bank"), wanted = SpecOf("other", "shop");
+        holder.Endpoint = wanted.Endpoint = new() { Ports = { new PortConfig { TargetPort = 80, PublishedPort = 8080 } } };
+        await _cluster.CreateService(holder);
+
+        await ControlCluster.RefusedAbout(StatusCode.InvalidArgument, $"already in use by {named}", () => CreateAsync(wanted, viewed));
+    }
+
+    [Theory]
+    [InlineData("team=shop", "another service")]
+    [InlineData("team=bank", "service holder")]
+    public async Task Name_the_holder_of_a_fixed_address_only_if_the_user_may_see_it(string viewed, string named)
+    {
+        var ipam = new IPAMOptions { Configs = { new IPAMConfig { Subnet = "10.9.0.0/24" } } };
+        _cluster.Add(new Network { Id = "shared", Spec = new() { Annotations = new() { Name = "shared" }, Ipam = ipam } });
+        ServiceSpec holder = SpecOf("holder", "bank"), wanted = SpecOf("other", "shop");
+        var attachment = new NetworkAttachmentConfig { Target = "shared", Addresses = { "10.9.0.5" } };
+        holder.Task.Networks.Add(attachment);
+        wanted.Task.Networks.Add(attachment);
+        _cluster.Add(new Service { Id = "holder", Spec = holder });
+
+        await ControlCluster.RefusedAbout(StatusCode.InvalidArgument, $"belongs to {named}:", () => CreateAsync(wanted, viewed));
+    }
+
+    private static ServiceSpec SpecOf(string name, string team)
+    {
+        ServiceSpec spec = ControlCluster.ServiceSpec(name);
+        spec.Annotations.Labels["team"] = team;
+        return spec;
+    }
+
+    private static Call CallOfShop(string viewed)
+    {
+        var call = Call.FromManager(ControlCluster.ManagerId);
+        Grant[] grants =
+            [new() { Role = Grant.Types.Role.Operator, Label = "team=shop" }, new() { Role = Grant.Types.Role.Viewer, Label = viewed }];
+        call.UserState[Principal.Key] = new Principal("ann", IsUser: true) { Grants = grants };
+        return call;
+    }
+
+    private async Task CreateAsync(ServiceSpec spec, string viewed)
+    {
+        using Call call = CallOfShop(viewed);
+        await _cluster.Api.CreateService(new() { Spec = spec }, call);
+    }
+}

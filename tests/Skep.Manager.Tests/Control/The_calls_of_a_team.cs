@@ -1,7 +1,9 @@
 using Docker.Swarmkit.V1;
+using Google.Protobuf;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Tests.Support;
+using Skep.Specs;
 using Grant = Skep.V1.Grant;
 
 namespace Skep.Manager.Tests.Control;
@@ -40,6 +42,50 @@ public sealed class The_calls_of_a_team : IDisposable
         _cluster.Add(new Service { Id = "holder", Spec = holder });
 
         await ControlCluster.RefusedAbout(StatusCode.InvalidArgument, $"belongs to {named}:", () => CreateAsync(wanted, viewed));
+    }
+
+    [Fact]
+    public async Task Add_nothing_to_a_stack_that_another_team_has_just_taken()
+    {
+        Service loose = await _cluster.CreateService(SpecOf("loose", "shop"));
+        await _cluster.CreateService(InStack(SpecOf("first", "bank")));
+        ServiceSpec second = InStack(SpecOf("second", "shop"));
+        var move = new UpdateServiceRequest
+        {
+            ServiceId = loose.Id,
+            ServiceVersion = loose.Meta.Version,
+            Spec = InStack(SpecOf("loose", "shop")),
+        };
+        var data = ByteString.CopyFromUtf8("x");
+        using Call call = CallOfShop(viewed: "");
+        Func<Task>[] calls =
+        [
+            () => _cluster.Api.CreateService(new() { Spec = second }, call),
+            () => _cluster.Api.UpdateService(move, call),
+            () => _cluster.Api.CreateNetwork(new() { Spec = new() { Annotations = second.Annotations } }, call),
+            () => _cluster.Api.CreateSecret(new() { Spec = new() { Annotations = second.Annotations, Data = data } }, call),
+            () => _cluster.Api.CreateConfig(new() { Spec = new() { Annotations = second.Annotations, Data = data } }, call),
+        ];
+
+        foreach (Func<Task> adding in calls)
+        {
+            await ControlCluster.RefusedAbout(StatusCode.PermissionDenied, "stack new belongs to another team", adding);
+        }
+    }
+
+    [Fact]
+    public async Task Take_a_free_stack_and_add_to_it()
+    {
+        await CreateAsync(InStack(SpecOf("first", "shop")), viewed: "team=shop");
+        await CreateAsync(InStack(SpecOf("second", "shop")), viewed: "team=shop");
+
+        Assert.Equal(2, _cluster.Count<Service>());
+    }
+
+    private static ServiceSpec InStack(ServiceSpec spec)
+    {
+        spec.Annotations.Labels[StackLabels.Namespace] = "new";
+        return spec;
     }
 
     private static ServiceSpec SpecOf(string name, string team)

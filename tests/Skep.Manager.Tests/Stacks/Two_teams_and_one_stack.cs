@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Manager.Scheduling;
 using Skep.Manager.Stacks;
 using Skep.Specs;
 using Skep.Store;
@@ -26,6 +27,21 @@ public sealed class Two_teams_and_one_stack
         _cluster.Finish();
         AssertRefused(Request("b"));
         Assert.Equal(["shop_a"], _cluster.Names<Service>());
+    }
+
+    [Fact]
+    public async Task A_first_deployment_does_not_start_if_another_team_has_added_a_service_since_its_plan()
+    {
+        var fleet = new SharedFleet();
+        fleet.Set(_cluster.Store.Read(SchedulerCore.From).Fleet);
+        PlannedDeployment planned = StackPlanner.Plan(
+            _cluster.Store, fleet, _cluster.Why.Digest.Snapshot(), Request("b"), restored: null, TestContext.Current.CancellationToken);
+        _cluster.Manager.Write(static tx => tx.Create(new Service { Id = "first", Spec = ServiceOf("a", "").Spec }));
+
+        RpcException refusal = await Assert.ThrowsAsync<RpcException>(() => DeploymentWriter.WriteAsync(_cluster.Store, planned));
+
+        Assert.Contains("another team has taken the stack's name", refusal.Status.Detail);
+        Assert.Null(_cluster.Stored());
     }
 
     [Fact]

@@ -67,6 +67,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
     public Service? CreateService(ServiceSpec spec)
     {
         CheckName<Service>(spec.Annotations, $"{Conflict}service");
+        StackAdmission.Check<Service>(tx, Caller, spec.Annotations, null, errors);
         CheckReferences(spec);
         CheckNetworks(spec, null);
         CheckPorts(spec, null);
@@ -120,7 +121,9 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         {
             CheckPorts(wanted, stored.Id);
         }
-        if (request.Rollback != UpdateServiceRequest.Types.Rollback.Previous)
+        bool isRollback = request.Rollback == UpdateServiceRequest.Types.Rollback.Previous;
+        StackAdmission.Check<Service>(tx, Caller, (isRollback ? stored.PreviousSpec : wanted)?.Annotations, had.Annotations, errors);
+        if (!isRollback)
         {
             ImagePins.Pin(tx, wanted, had, errors);
             CheckHostOptions(wanted, stored);
@@ -139,7 +142,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
             return null;
         }
         bool isProven = Author is not null && ServiceRevisions.Record(tx, stored, service, Author, now.ToDateTimeOffset());
-        if (Author is not null && request.Rollback != UpdateServiceRequest.Types.Rollback.Previous)
+        if (Author is not null && !isRollback)
         {
             Canaries.Admit(tx, stored, service, isProven, now);
         }
@@ -165,6 +168,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
             errors.Add("ingress", $"ingress network ({present.Id}) is already present", StatusCode.AlreadyExists);
         }
         CheckName<Network>(spec.Annotations, $"{Conflict}network");
+        StackAdmission.Check<Network>(tx, Caller, spec.Annotations, null, errors);
         return Create(new Network { Id = id, Spec = spec.Clone() });
     }
 
@@ -172,6 +176,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
     public Secret? CreateSecret(SecretSpec spec, string id)
     {
         CheckName<Secret>(spec.Annotations, "secret");
+        StackAdmission.Check<Secret>(tx, Caller, spec.Annotations, null, errors);
         return Create(new Secret { Id = id, Spec = spec.Clone() });
     }
 
@@ -179,6 +184,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
     public Config? CreateConfig(ConfigSpec spec, string id)
     {
         CheckName<Config>(spec.Annotations, "config");
+        StackAdmission.Check<Config>(tx, Caller, spec.Annotations, null, errors);
         return Create(new Config { Id = id, Spec = spec.Clone() });
     }
 

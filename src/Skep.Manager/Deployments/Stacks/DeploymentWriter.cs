@@ -2,6 +2,7 @@ using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Control;
+using Skep.Specs.Stacks;
 using Skep.Specs.Validation;
 using Skep.Store;
 using Skep.V1;
@@ -65,6 +66,10 @@ internal static class DeploymentWriter
                 {
                     throw Changed("the leader has changed");
                 }
+                if (isFirst && WasTakenSincePlan(tx, planned))
+                {
+                    throw Changed("another team has taken the stack's name");
+                }
                 do
                 {
                     writes.Dequeue().Write(tx);
@@ -97,6 +102,11 @@ internal static class DeploymentWriter
             }
         }
     }
+
+    // A single object can enter a stack at any time, while deployments wait for each other.
+    private static bool WasTakenSincePlan(IStoreView view, PlannedDeployment planned) =>
+        planned is { Previous: null, Deployment: { AnyLabel.Count: > 0 } first }
+        && !StackOwnership.Admits(planned.Access.Before, StoredDeployments.MembersByStack(view)[first.Stack], null, first.AnyLabel);
 
     private static RpcException Changed(string what) =>
         new(new(StatusCode.Aborted, $"the deployment did not start: {what}; deploy the stack again"));

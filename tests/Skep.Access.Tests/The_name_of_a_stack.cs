@@ -63,6 +63,20 @@ public sealed class The_name_of_a_stack : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("ClusterImages/StartPush")]
+    [InlineData("ClusterImages/FinishPush")]
+    public void Is_not_put_on_an_image_by_another_team(string method)
+    {
+        void Push(string team) => CallCatalogue.Get(method).Rule.Users.Check(
+            new Caller(new() { Grants = { Grants.Parse($"operator for team={team}") } }, new(), _store.Read(static view => view)),
+            new PushImageRequest { Name = "bank/api:1", Labels = { InBank("", team).Labels } });
+
+        Push("a");
+
+        Assert.Equal(Refused, Assert.Throws<RpcException>(() => Push("b")).Status.Detail);
+    }
+
+    [Theory]
     [MemberData(nameof(WaysIn))]
     public async Task Is_free_once_nothing_of_the_stack_is_left(string way)
     {

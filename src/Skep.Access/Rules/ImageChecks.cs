@@ -14,7 +14,11 @@ internal static class ImageChecks
 {
     public const string Needs = "the operator role for one of the image's labels";
 
-    public static void Push(Caller caller, PushImageRequest request) => Narrow(caller, request.AnyLabel);
+    public static void Push(Caller caller, PushImageRequest request)
+    {
+        Narrow(caller, request.AnyLabel);
+        StackNameChecks.CheckLabel(caller, Permission.Operate, new() { Labels = { request.Labels } });
+    }
 
     public static void Upload(Caller caller, BlobUpload first) => Push(caller, first.Image ??= new());
 

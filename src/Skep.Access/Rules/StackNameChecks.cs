@@ -9,7 +9,7 @@ namespace Skep.Access.Rules;
 /// <summary>Applies <see cref="StackOwnership"/> to each way into a stack: a call on the stack, and an object with its label.</summary>
 internal static class StackNameChecks
 {
-    /// <summary>Checks the labels of a service, network, secret or config. One that stays in its stack has its part already.</summary>
+    /// <summary>Checks the labels of a service, network, secret, config or image. One that stays in its stack has its part.</summary>
     /// <param name="permission">What the caller needs for an object of this kind.</param>
     /// <param name="stored">The labels that the object has now; null for a new one.</param>
     public static void CheckLabel(Caller caller, Permission permission, Annotations? wanted, Annotations? stored = null)

@@ -175,6 +175,20 @@ public sealed class Permissions_for_stacks : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Another_team_cannot_take_the_name_of_a_config_whose_first_version_is_removed()
+    {
+        Annotations second = Named("site.2", team: "b");
+        second.Labels[ResolvedStack.DeclaredNameLabel] = "site";
+        await _store.UpdateAsync(tx => tx.Create(new Config { Id = "second-id", Spec = new() { Annotations = second } }));
+        var request = new CreateConfigRequest { Spec = new() { Annotations = new() { Name = "site", Labels = { ["team"] = "a" } } } };
+
+        RpcException refusal = Assert.Throws<RpcException>(() => Check(AllOfA, "Control/CreateConfig", request));
+
+        Assert.StartsWith("another team's stack uses the name site", refusal.Status.Detail);
+        Check($"{AllOfA}, operator for team=b", "Control/CreateConfig", request);
+    }
+
+    [Fact]
     public void Pruning_needs_the_permission_to_remove_each_object()
     {
         StackSpec stack = Stack(SpecOf("a", secret: "a"));

@@ -108,6 +108,19 @@ public sealed class ResolvedStack
     /// <summary>The objects that services use and the stack does not declare.</summary>
     public IEnumerable<IStoreObject> External => _external.Values;
 
+    /// <summary>
+    /// Those of <see cref="External"/> that have the name which a stack declares for an object with other labels. Up to 0.3.0, anyone could
+    /// take that name once the first version was removed.
+    /// </summary>
+    public IEnumerable<IStoreObject> AmbiguousExternal => External
+        .Where(used => FilesOfStacks[KeyOf(used.GetType(), StackObjects.NameOf(used))]
+            .Any(version => !LabelsOf(version).SequenceEqual(LabelsOf(used))));
+
+    // The secrets and configs of all stacks, by their declared names.
+    private ILookup<(Type, string), IStoreObject> FilesOfStacks => _filesOfStacks ??= _cluster.All
+        .Where(static stored => stored is Secret or Config && StackOf(stored) is not null)
+        .ToLookup(static stored => KeyOf(stored.GetType(), DeclaredNameOf(stored)));
+
     /// <summary>The stack's stored services that the spec neither declares nor lists as inactive.</summary>
     public IReadOnlyList<Service> UndeclaredServices { get; }
 
@@ -159,10 +172,8 @@ public sealed class ResolvedStack
         {
             return known;
         }
-        _filesOfStacks ??= _cluster.All.Where(static stored => stored is Secret or Config && StackOf(stored) is not null)
-            .ToLookup(static stored => KeyOf(stored.GetType(), DeclaredNameOf(stored)));
         IStoreObject? holder = _cluster.Find(type, name);
-        IStoreObject[] versions = [.. _filesOfStacks[KeyOf(type, name)]];
+        IStoreObject[] versions = [.. FilesOfStacks[KeyOf(type, name)]];
 
         // Anyone can claim a stack and a name. But permissions go by labels, so who can set all of an object's labels controls it already.
         versions = holder is null ? versions : Array.FindAll(versions, v => LabelsOf(v).SequenceEqual(LabelsOf(holder)));

@@ -4,6 +4,7 @@ using Skep.Api;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Stacks;
 using Skep.Manager.Tests.Orchestration;
+using Skep.Specs.Stacks;
 using Skep.V1;
 using Condition = Skep.V1.StackDependency.Types.Condition;
 using Result = Skep.V1.Deployment.Types.State;
@@ -224,6 +225,24 @@ public sealed class A_deployment
             }
         });
         Assert.Equal("shop_key.3", Consume());
+    }
+
+    [Fact]
+    public void Warns_about_an_external_secret_that_has_taken_the_name_of_another_stacks()
+    {
+        StackSpec consumer = Shop.Of(Shop.Service("web")).WithSecret("");
+        consumer.Secrets.Clear();
+        var second = new Annotations
+        {
+            Name = "shop_key.2",
+            Labels = { ["com.docker.stack.namespace"] = "bank", [ResolvedStack.DeclaredNameLabel] = "shop_key" },
+        };
+        Manager.Write(tx => tx.Create(new Secret { Id = "second", Spec = new() { Annotations = second } }));
+        Assert.Empty(_cluster.Plan(consumer.Clone()).Warnings);
+
+        Manager.Write(static tx => tx.Create(new Secret { Id = "planted", Spec = new() { Annotations = new() { Name = "shop_key" } } }));
+
+        Assert.StartsWith("external secret shop_key is used, but a stack", Assert.Single(_cluster.Plan(consumer).Warnings).Message);
     }
 
     [Fact]

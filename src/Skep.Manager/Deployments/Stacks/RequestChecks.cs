@@ -41,6 +41,7 @@ internal sealed class RequestChecks(
         }
         CheckOwnership(errors);
         WarnAboutEarlierServices();
+        WarnAboutAmbiguousNames();
         result.Plan.Errors.Add(errors.All);
     }
 
@@ -78,6 +79,20 @@ internal sealed class RequestChecks(
         if (result.Previous is null && !request.Prune && names.Count > 0)
         {
             result.Plan.Warnings.Add(new SpecProblem { Message = DeploymentText.HasEarlierServices(objects.Stack, names) });
+        }
+    }
+
+    // An error would let any team block a name by declaring it.
+    private void WarnAboutAmbiguousNames()
+    {
+        foreach (IStoreObject used in stack.AmbiguousExternal.Take(PlanLimits.MaxProblems))
+        {
+            (string kind, string name) = (StackObjects.KindOf(used), StackObjects.NameOf(used));
+            result.Plan.Warnings.Add(new SpecProblem
+            {
+                Message = $"external {kind} {name} is used, but a stack declares that name for a {kind} with other labels: check with "
+                    + $"swarmctl {kind} inspect {name} that it is the right one",
+            });
         }
     }
 

@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Microsoft.Extensions.Logging.Abstractions;
 using Skep.Access.Admission;
 using Skep.Access.Auditing;
 using Skep.Access.Tests.Support;
@@ -11,6 +10,7 @@ namespace Skep.Access.Tests;
 
 public sealed class A_full_disk : IProposer, IDisposable
 {
+    private readonly KeptLog _log = new();
     private readonly ClusterStore _store;
     private readonly AuditService _audit;
     private bool _isFull;
@@ -19,7 +19,7 @@ public sealed class A_full_disk : IProposer, IDisposable
     public A_full_disk()
     {
         _store = new(TimeProvider.System, this);
-        _audit = new(_store, TimeProvider.System, NullLogger<AuditService>.Instance);
+        _audit = new(_store, TimeProvider.System, _log.For<AuditService>());
     }
 
     public void Dispose() => _store.Dispose();
@@ -40,6 +40,22 @@ public sealed class A_full_disk : IProposer, IDisposable
 
         Assert.Equal(2, backups);
         Assert.Equal(["Managers/Backup", "Logins/LogIn"], (await _audit.List(new(), call)).Entries.Select(static e => e.Method));
+    }
+
+    [Fact]
+    public async Task Leaves_the_error_of_an_audited_call_to_the_caller_and_the_log()
+    {
+        var failure = new RpcException(new(StatusCode.Aborted, "the change was refused"));
+        Task FailAsync()
+        {
+            _isFull = true;
+            return Task.FromException(failure);
+        }
+
+        RpcException thrown = await Assert.ThrowsAsync<RpcException>(() => _audit.Audited.RunAsync(new(), FailAsync));
+
+        Assert.Same(failure, thrown);
+        Assert.Equal(["The audit log could not store 'entry 1 failed: the change was refused': the disk is full"], _log.Of(2909));
     }
 
     ValueTask<ulong> IProposer.BeginAsync() => _isFull ? throw new StoreException(StoreErrorKind.Full, "the disk is full") : new(1UL);

@@ -22,7 +22,7 @@ public sealed class CallInterceptor(ClusterStore store, AuditService audit, Time
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
         Admit(context) is { } method
-            ? AuditedCall.RunAsync(Describe(method, request, context), audit.RecordAsync, () => continuation(request, context))
+            ? audit.Audited.RunAsync(Describe(method, request, context), () => continuation(request, context))
             : continuation(request, context);
 
     // Streaming calls are backups and connections to tasks, which an operator needs most when the manager's disk is full.
@@ -37,7 +37,7 @@ public sealed class CallInterceptor(ClusterStore store, AuditService audit, Time
         }
         catch (RpcException e) when (stored is not null)
         {
-            await AuditedCall.NoteErrorAsync(stored, e, audit.RecordAsync);
+            await audit.Audited.NoteErrorAsync(stored, e);
             throw;
         }
     }
@@ -87,7 +87,7 @@ public sealed class CallInterceptor(ClusterStore store, AuditService audit, Time
         }
         catch (RpcException e) when (stored is not null)
         {
-            await AuditedCall.NoteErrorAsync(stored, e, audit.RecordAsync);
+            await audit.Audited.NoteErrorAsync(stored, e);
             throw;
         }
 

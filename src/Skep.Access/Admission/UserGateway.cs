@@ -46,6 +46,8 @@ public sealed class UserGateway(
 
     private CallInvoker Calls => _channel.Value.CreateCallInvoker();
 
+    private AuditedCall Audited => new(RecordAsync, logger);
+
     private TokenUses TokenUses => LazyInitializer.EnsureInitialized(ref field, () => new(() => Calls, time, logger));
 
     /// <summary>Checks a session, and counts one more open call of its user until the result is disposed.</summary>
@@ -117,7 +119,7 @@ public sealed class UserGateway(
         (IMessage request, AuditEntry? entry) = await _gatekeeper.AllowAsync(method, original, credentials, ct);
         Task Relay() => RelayAsync(
             method, further.Prepend(request), deliver, () => _gatekeeper.Recheck(method, original, credentials), credentials, ct);
-        await (entry is null ? Relay() : AuditedCall.RunAsync(entry, RecordAsync, Relay));
+        await (entry is null ? Relay() : Audited.RunAsync(entry, Relay));
     }
 
     public void Dispose()
@@ -145,7 +147,7 @@ public sealed class UserGateway(
     // A change that has its entry is made even if the browser leaves.
     private async Task<CallResponse> ChangeAsync(ApiMethod method, IMessage request, AuditEntry entry, Credentials credentials)
     {
-        CallResponse response = await AuditedCall.RunAsync(entry, RecordAsync, () => SendAsync(method, request, credentials, default));
+        CallResponse response = await Audited.RunAsync(entry, () => SendAsync(method, request, credentials, default));
         await _gatekeeper.CatchUpAsync(default);
         Changed?.Invoke(credentials.Token);
         return response;

@@ -11,6 +11,9 @@ namespace Skep.Access.Auditing;
 /// <param name="logger">Gets each entry too, for those who keep them longer.</param>
 public sealed class AuditService(ClusterStore store, TimeProvider time, ILogger<AuditService> logger) : Audit.AuditBase
 {
+    /// <summary>Audits the calls that this manager serves.</summary>
+    internal AuditedCall Audited => new(RecordAsync, logger);
+
     public override Task<ListAuditResponse> List(ListAuditRequest request, ServerCallContext context)
     {
         var paging = new Paging(request.Search, request.Offset, request.Limit);

@@ -1,19 +1,21 @@
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 using Skep.V1;
 
 namespace Skep.Access.Auditing;
 
 /// <summary>Writes a call's entry before the call, so that no crash leaves a change without one.</summary>
-internal static class AuditedCall
+/// <param name="record">Stores an entry, or the error of one that is stored.</param>
+internal sealed class AuditedCall(Func<AuditEntry, Task<AuditEntry>> record, ILogger logger)
 {
-    public static async Task<T> RunAsync<T>(AuditEntry entry, Func<AuditEntry, Task<AuditEntry>> record, Func<Task<T>> call)
+    public async Task<T> RunAsync<T>(AuditEntry entry, Func<Task<T>> call)
     {
         Task<T> response = null!;
-        await RunAsync(entry, record, Task () => response = call());
+        await RunAsync(entry, Task () => response = call());
         return await response;
     }
 
-    public static async Task RunAsync(AuditEntry entry, Func<AuditEntry, Task<AuditEntry>> record, Func<Task> call)
+    public async Task RunAsync(AuditEntry entry, Func<Task> call)
     {
         AuditEntry stored = await record(entry);
         try
@@ -22,15 +24,23 @@ internal static class AuditedCall
         }
         catch (RpcException e)
         {
-            await NoteErrorAsync(stored, e, record);
+            await NoteErrorAsync(stored, e);
             throw;
         }
     }
 
     // The caller needs the call's error, even if the audit log cannot store it.
-    public static async Task NoteErrorAsync(AuditEntry stored, RpcException error, Func<AuditEntry, Task<AuditEntry>> record)
+    public async Task NoteErrorAsync(AuditEntry stored, RpcException error)
     {
-        Task noting = record(new AuditEntry { Number = stored.Number, Error = AuditText.Redact(error.Status.Detail) });
-        await noting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        string text = AuditText.Redact(error.Status.Detail);
+        try
+        {
+            await record(new AuditEntry { Number = stored.Number, Error = text });
+        }
+        catch (Exception e)
+        {
+            string reason = e is RpcException refusal ? refusal.Status.Detail : e.Message;
+            logger.AuditNotStored(LogText.Printable($"entry {stored.Number} failed: {text}"), reason);
+        }
     }
 }

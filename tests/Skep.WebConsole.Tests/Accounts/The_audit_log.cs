@@ -130,7 +130,7 @@ public sealed class The_audit_log : TestConsole
     public async Task Omits_what_an_error_quotes(string error, string stored)
     {
         RpcException returned = await Assert.ThrowsAsync<RpcException>(
-            () => AuditedCall.RunAsync(new(), Audit.RecordAsync, Task () => throw Refusal.Invalid(error)));
+            () => Audit.Audited.RunAsync(new(), Task () => throw Refusal.Invalid(error)));
 
         Assert.Equal((error, stored), (returned.Status.Detail, (await Audit.List(new(), null!)).Entries.Single().Error));
     }

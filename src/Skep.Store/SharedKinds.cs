@@ -10,6 +10,9 @@ public static class SharedKinds
     /// <summary>The kind of the resources in <see cref="Accounts"/>.</summary>
     public const string Account = "skep.account.v1";
 
+    /// <summary>The kind of the resources in <see cref="UserChanges"/>.</summary>
+    public const string UserChange = "skep.user-change.v1";
+
     /// <summary>The kind of the resources in <see cref="Hosts"/>.</summary>
     public const string Host = "skep.host.v1";
 
@@ -18,6 +21,9 @@ public static class SharedKinds
 
     /// <summary>The users, by their names in lower case.</summary>
     public static StoredKind<StoredAccount> Accounts { get; } = new(Account, StoredAccount.Parser);
+
+    /// <summary>The changes of users that streams has not applied yet, by the users' names.</summary>
+    public static StoredKind<StoredUserChange> UserChanges { get; } = new(UserChange, StoredUserChange.Parser);
 
     /// <summary>The claims on the hosts of routes, by host. Routes without a host have the empty key.</summary>
     public static StoredKind<StoredHost> Hosts { get; } = new(Host, StoredHost.Parser);

@@ -18,7 +18,7 @@ public sealed class UserSync(ClusterStore store, IScramCredentials streams, Time
 
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
-    private static readonly StoredKind<StoredUserChange> Pending = new("skep.user-change.v1", StoredUserChange.Parser);
+    private static readonly StoredKind<StoredUserChange> Pending = SharedKinds.UserChanges;
 
     private readonly SemaphoreSlim _one = new(1);
 

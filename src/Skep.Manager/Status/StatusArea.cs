@@ -41,6 +41,7 @@ public sealed class StatusArea
         manager.Problems
             .Add(() => NodeProblems.Find(store, Why.Digest, quorum.Managers.Describe()))
             .Add(() => ServiceProblems.Find(Why.Digest))
+            .Add(() => UserChangeProblems.Find(store.CaptureLists(), time.GetUtcNow()))
             .Add(() => StreamsProblems.Find(host.Streams, store.CaptureLists().List<Node>()));
 
         var sampler = new PathSampler(store, paths.SampleAsync, new Random());

@@ -47,7 +47,6 @@ public sealed class ResolvedStack
     private readonly Dictionary<(Type, string), IStoreObject> _declared = [];
     private readonly Dictionary<string, IStoreObject> _external = new(StringComparer.Ordinal);
     private readonly Dictionary<(Type, string), IStoreObject?> _currentVersions = [];
-    private ILookup<(Type, string), IStoreObject>? _filesOfStacks;
     private HashSet<(string? Stack, string Id)>? _fileUses;
 
     /// <param name="request">A request that has passed <see cref="StackLimits.Check"/>. It is not changed.</param>
@@ -117,7 +116,7 @@ public sealed class ResolvedStack
             .Any(version => !LabelsOf(version).SequenceEqual(LabelsOf(used))));
 
     // The secrets and configs of all stacks, by their declared names.
-    private ILookup<(Type, string), IStoreObject> FilesOfStacks => _filesOfStacks ??= _cluster.All
+    private ILookup<(Type, string), IStoreObject> FilesOfStacks => field ??= _cluster.All
         .Where(static stored => stored is Secret or Config && StackOf(stored) is not null)
         .ToLookup(static stored => KeyOf(stored.GetType(), DeclaredNameOf(stored)));
 

@@ -12,16 +12,18 @@ internal sealed class Release
 
     private Release(string version)
     {
-        string commit = File.ReadLines(Path.Combine(Repository.Root, "tests", "releases.txt"))
+        Commit = File.ReadLines(Path.Combine(Repository.Root, "tests", "releases.txt"))
             .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .Single(words => words.FirstOrDefault() == version)[1];
         Version = version;
-        _directory = Path.Combine(ProgramCache.Directory, $"release-{commit}");
+        _directory = Path.Combine(ProgramCache.Directory, $"release-{Commit}");
     }
 
     public static Release Latest => V0_3;
 
     public string Version { get; }
+
+    public string Commit { get; }
 
     public string Directory
     {

@@ -17,7 +17,10 @@ internal sealed class ShopCluster(LanCluster cluster) : IAsyncDisposable
 
     public string Source => Path.Combine(cluster.Skep.Directory, "shop");
 
-    public static Task<LanCluster> StartNodesAsync(int count = 3)
+    /// <summary>The user's swarmctl.</summary>
+    public string Swarmctl { get; set; } = Programs.Swarmctl;
+
+    public static Task<LanCluster> StartNodesAsync(int count = 3, string? swarmd = null)
     {
         Assert.SkipWhen(Authority.WhyNot is not null, Authority.WhyNot ?? "");
         ShopFiles.Need();
@@ -25,6 +28,7 @@ internal sealed class ShopCluster(LanCluster cluster) : IAsyncDisposable
         return LanCluster.StartAsync(
             count,
             static _ => ["--streams", "9092", "--coordination", "2181", "--router-http", ":80", "--router-https", ":443"],
+            swarmd,
             managers: count);
     }
 
@@ -48,6 +52,16 @@ internal sealed class ShopCluster(LanCluster cluster) : IAsyncDisposable
         ];
     }
 
+    /// <summary>Deploys the shop for the first time, and waits until each router serves it over HTTPS.</summary>
+    public async Task OpenAsync()
+    {
+        await CtlAsync("stack", "deploy");
+        foreach (HttpClient router in Routers)
+        {
+            await Wait.Until("a router has the certificate", async () => (await ShopRound.PageAsync(router)).Contains("0 sold"));
+        }
+    }
+
     /// <summary>Runs swarmctl in the shop's directory on the user's machine. It must succeed.</summary>
     public async Task<string> CtlAsync(params string[] arguments)
     {
@@ -56,7 +70,7 @@ internal sealed class ShopCluster(LanCluster cluster) : IAsyncDisposable
             user.Wrapper[0],
             [
                 .. user.Wrapper[1..], "env", "-C", Source, $"SWARM_SOCKET={cluster.Skep.Socket}", $"SHOP_HOST={Host}",
-                $"DOCKER_HOST=unix://{user.Engine.Socket}", .. _client, Programs.Swarmctl, .. arguments,
+                $"DOCKER_HOST=unix://{user.Engine.Socket}", .. _client, Swarmctl, .. arguments,
             ],
             timeout: TimeSpan.FromMinutes(5));
         return said.Ok;

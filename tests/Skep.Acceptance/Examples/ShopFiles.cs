@@ -27,6 +27,14 @@ internal static class ShopFiles
         await File.WriteAllTextAsync(Path.Combine(target, "db-password.txt"), $"{Guid.NewGuid():N}\n");
     }
 
+    /// <summary>Overwrites a copy with the example's files at a commit.</summary>
+    public static async Task CheckOutAsync(string commit, string target)
+    {
+        string archive = $"{target}.tar";
+        await Tool.RunAsync("git", "-C", Repository.Root, "archive", "--output", archive, $"{commit}:examples/shop");
+        await Tool.RunAsync("tar", "--extract", "--file", archive, "--directory", target);
+    }
+
     public static Task ImportBaseImagesAsync(DockerEngine builder, params IEnumerable<DockerEngine> nodes) =>
         Task.WhenAll(Tool.RunAsync(BaseImages, "debian", builder.Socket), ImportPostgresAsync(nodes));
 

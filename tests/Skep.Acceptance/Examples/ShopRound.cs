@@ -40,6 +40,22 @@ internal sealed class ShopRound(LanCluster c, ShopCluster shop, Customers custom
         await CheckOrdersAsync();
     }
 
+    /// <summary>Restarts each node with this build. Requests may fail meanwhile, because 0.3.0 serves traffic in its daemon.</summary>
+    public async Task UpgradeAsync()
+    {
+        _rows = await CheckOrdersAsync();
+        foreach (LanNode node in c.Nodes)
+        {
+            output.WriteLine($"{DateTime.UtcNow:HH:mm:ss} upgrade {node.Name}, after {customers.Acknowledged.Length} orders");
+            node.Daemon.Program = Programs.Swarmd;
+            await RestartAsync(node.Daemon);
+            _rows = await CheckOrdersAsync();
+            output.WriteLine($"{customers.Failures.Count} failed requests");
+            await FailuresEndAsync();
+        }
+        await StrictStepAsync("finalize", () => shop.CtlAsync("cluster", "finalize-upgrade"));
+    }
+
     private static string IdOf(string row) => row.Split('|')[0];
 
     private async Task StepAsync(string name, Func<Task> step)
@@ -56,13 +72,15 @@ internal sealed class ShopRound(LanCluster c, ShopCluster shop, Customers custom
         }
 
         output.WriteLine($"{Elections - elections} elections, {customers.Failures.Count} failed requests");
-        await Wait.Until("no request fails any more", async () =>
-        {
-            customers.ForgetFailures();
-            await customers.PlaceAsync(6);
-            return customers.Failures.Count == 0;
-        });
+        await FailuresEndAsync();
     }
+
+    private Task FailuresEndAsync() => Wait.Until("no request fails any more", async () =>
+    {
+        customers.ForgetFailures();
+        await customers.PlaceAsync(6);
+        return customers.Failures.Count == 0;
+    });
 
     private async Task StrictStepAsync(string name, Func<Task> step)
     {

@@ -31,11 +31,7 @@ public sealed class The_shop_on_three_machines(ITestOutputHelper output)
         {
             await shop.PrepareAsync();
             output.WriteLine($"{DateTime.UtcNow:HH:mm:ss} deploy");
-            await shop.CtlAsync("stack", "deploy");
-            foreach (HttpClient router in shop.Routers)
-            {
-                await Wait.Until("a router has the certificate", async () => (await ShopRound.PageAsync(router)).Contains("0 sold"));
-            }
+            await shop.OpenAsync();
 
             var customers = new Customers(shop.Routers);
             await using (customers)

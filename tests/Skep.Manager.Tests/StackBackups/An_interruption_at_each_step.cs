@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Skep.Manager.StackBackups;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.Tests.Volumes;
 using Skep.Manager.VolumeOperations;
@@ -13,27 +12,15 @@ namespace Skep.Manager.Tests.StackBackups;
 /// </summary>
 [Slow]
 [Collection<WithRealAgents>]
-public sealed class An_interruption_at_each_step : CheckedCluster
+public sealed class An_interruption_at_each_step : StackWithBackups
 {
     private const string Log = "log";
 
-    private readonly TestThread _thread = new() { MaxWait = TimeSpan.FromSeconds(30) };
-    private readonly SimulatedRepository _repository;
-    private StackBackupsService _backups = null!;
     private Interruption _interruption;
     private int _stepsLeft = int.MaxValue;
 
     // The content of both volumes after the last write. It also grows across restores, so no content occurs twice.
     private long _writes;
-
-    public An_interruption_at_each_step()
-    {
-        _repository = new(Cluster.Time);
-        Cluster.Write(static tx => StoredRepositories.Put(tx, new() { Name = "offsite", Repository = Repository }));
-        WaitForPoolWith(_thread);
-        OnLeaderChange += StartBackups;
-        StartBackups();
-    }
 
     public enum Interruption
     {
@@ -43,8 +30,6 @@ public sealed class An_interruption_at_each_step : CheckedCluster
     }
 
     private bool WasInterrupted => Volatile.Read(ref _stepsLeft) < 0;
-
-    private IEnumerable<BackupSnapshot> Manifests => _repository.List($"{Repository.Location}/_stack.shop");
 
     [Theory]
     [InlineData(Interruption.LostResponse)]
@@ -126,17 +111,8 @@ public sealed class An_interruption_at_each_step : CheckedCluster
         }
     }
 
-    private protected override Task<IVolumeSession> OpenAsync(string node, VolumeSessionRequest request, CancellationToken ct) =>
-        _thread.RunAsync<IVolumeSession>(() =>
-            new InterruptedSession(this, _repository.Open(request.OperationId.Length > 0 ? Disks.Open(node, request) : null)));
-
-    private void StartBackups()
-    {
-        Cluster.Start(Stacks.NewSequencer());
-        var parts = new BackupParts(Cluster.Store, Stacks, Digest, Leader, OpenAsync, new(null!), Cluster.Time) { KeyIterations = 1 };
-        _backups = new(parts);
-        Leader.RunForStack = _backups.RunAsync;
-    }
+    private protected override IVolumeSession Intercept(IVolumeSession session, VolumeSessionRequest request) =>
+        new InterruptedSession(this, session);
 
     private void DeployShop()
     {
@@ -152,30 +128,10 @@ public sealed class An_interruption_at_each_step : CheckedCluster
         Run(2);
     }
 
-    private T Await<T>(Task<T> call)
-    {
-        while (!call.IsCompleted)
-        {
-            _thread.Serve();
-        }
-        return call.GetAwaiter().GetResult();
-    }
-
-    private VolumeOperation BackUpStack() => Await(_backups.Backup(new() { Stack = Shop.Name }, StackCluster.Call));
-
-    private VolumeOperation RestoreStack()
-    {
-        var request = new RestoreStackRequest { From = new() { Stack = Shop.Name }, Replace = true };
-        PreparedRestore prepared = Await(_backups.PrepareRestore(request, StackCluster.Call));
-        RestoreStackResponse response = Await(_backups.Restore(prepared.Request, StackCluster.Call));
-        Assert.Empty(response.Plan.AllErrors());
-        return response.Operation;
-    }
-
     private List<long> WritesIn(BackupSnapshot manifest) =>
     [
-        .. StackBackupManifest.Parser.ParseFrom(_repository.ContentOf(manifest.Id)).Volumes
-            .Select(volume => BitConverter.ToInt64(_repository.ContentOf(volume.Snapshot).Span)),
+        .. StackBackupManifest.Parser.ParseFrom(Offsite.ContentOf(manifest.Id)).Volumes
+            .Select(volume => BitConverter.ToInt64(Offsite.ContentOf(volume.Snapshot).Span)),
     ];
 
     private VolumeOperation Interrupt(Interruption interruption, int step, Func<VolumeOperation> start)
@@ -191,7 +147,7 @@ public sealed class An_interruption_at_each_step : CheckedCluster
         else if (WasInterrupted && interruption == Interruption.Cancel)
         {
             // It may be too late.
-            Exception? refusal = Record.Exception(() => Await(_backups.Cancel(new() { Name = Shop.Name }, StackCluster.Call)));
+            Exception? refusal = Record.Exception(() => Await(Backups.Cancel(new() { Name = Shop.Name }, StackCluster.Call)));
             Assert.True(refusal is null or RpcException);
         }
         Finish(operation);
@@ -231,7 +187,7 @@ public sealed class An_interruption_at_each_step : CheckedCluster
     {
         public async Task<VolumeStepResult> RunAsync(VolumeStep step, DataSource? input, DataSink? output, CancellationToken ct)
         {
-            VolumeStepResult result = await await test._thread.RunAsync(() => session.RunAsync(step, input, output, ct));
+            VolumeStepResult result = await session.RunAsync(step, input, output, ct);
             if (Interlocked.Decrement(ref test._stepsLeft) == -1)
             {
                 await (test._interruption == Interruption.LostResponse

@@ -130,6 +130,10 @@ public sealed class StackBackupsService : Contract.StackBackupsBase
         RequireWholeOrFreeStack(tx, request);
         IncompleteRestore restore = IncompleteRestores.Failed(tx).FirstOrDefault(failed => failed.Stack == request.Name)
             ?? throw Refusal.Precondition($"no restore of stack {UserText.Short(request.Name)} has ended halfway");
+        if (RestoredReplicas.WhyMixed(tx, restore) is { } mixed)
+        {
+            throw Refusal.Precondition(mixed);
+        }
         IncompleteRestores.Remove(tx, request.Name);
 
         // Their failures are no problem any more.

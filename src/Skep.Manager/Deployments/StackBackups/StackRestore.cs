@@ -155,8 +155,21 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
             .Select(static service => $"waiting for {service.Spec.Annotations.Name} to stop").FirstOrDefault();
     }
 
-    private void MarkIncomplete(WriteTransaction tx) =>
-        IncompleteRestores.Put(tx, new() { Stack = plan.Stack.Name, Source = _manifest.Stack.Name, Snapshot = plan.Request.Snapshot });
+    private void MarkIncomplete(WriteTransaction tx)
+    {
+        IEnumerable<RestoredReplica> replicas = RestoredReplicas.Of(
+            tx, plan.Request.Deploy.Stack.Services.Select(static s => s.Spec), plan.Volumes.ConvertAll(static volume => volume.Name));
+
+        // What an earlier restore has changed stays so until this one reaches it.
+        IEnumerable<RestoredReplica> known = IncompleteRestores.Find(tx, plan.Stack.Name)?.Replicas ?? [];
+        IncompleteRestores.Put(tx, new()
+        {
+            Stack = plan.Stack.Name,
+            Source = _manifest.Stack.Name,
+            Snapshot = plan.Request.Snapshot,
+            Replicas = { known.UnionBy(replicas, static replica => replica.Volume) },
+        });
+    }
 
     private async Task<IVolumeSession> ClaimDirectoryAsync(BackedUpVolume from, RestoredVolume to, CancellationToken ct)
     {

@@ -13,9 +13,11 @@ internal static class IncompleteRestores
 
     public static IncompleteRestore? Find(IStoreView view, string stack) => Kind.Find(view, SharedKinds.KeyOfStack(stack));
 
+    public static List<IncompleteRestore> All(IStoreView view) => Kind.All(view).ConvertAll(static stored => stored.Value);
+
     /// <summary>Those whose operation has ended.</summary>
     public static IEnumerable<IncompleteRestore> Failed(IStoreView view) =>
-        Kind.All(view).Select(static stored => stored.Value).Where(restore => StoredOperations.RestoreOf(view, restore.Stack) is null);
+        All(view).Where(restore => StoredOperations.RestoreOf(view, restore.Stack) is null);
 
     public static void Put(WriteTransaction tx, IncompleteRestore restore) => Kind.Put(tx, SharedKinds.KeyOfStack(restore.Stack), restore);
 
@@ -61,10 +63,13 @@ internal static class IncompleteRestores
         return Find(view, stack) is { } restore ? $"stack {stack} was restored only in part. {AdviceFor(restore)}" : null;
     }
 
-    public static string AdviceFor(IncompleteRestore restore)
+    public static string AdviceFor(IncompleteRestore restore) => $"Repeat it from the same repository with {CommandFor(restore)}, "
+        + $"or accept the data as it is with swarmctl stack restore --abandon {restore.Stack}";
+
+    /// <summary>The command that repeats a restore.</summary>
+    public static string CommandFor(IncompleteRestore restore)
     {
         string name = restore.Stack == restore.Source ? "" : $" --as {restore.Stack}";
-        return $"Repeat it from the same repository with swarmctl stack restore {restore.Source}{name} --snapshot {restore.Snapshot[..8]} "
-            + $"--replace, or accept the data as it is with swarmctl stack restore --abandon {restore.Stack}";
+        return $"swarmctl stack restore {restore.Source}{name} --snapshot {restore.Snapshot[..8]} --replace";
     }
 }

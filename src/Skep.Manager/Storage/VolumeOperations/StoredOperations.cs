@@ -130,6 +130,7 @@ internal static class StoredOperations
     public static void AddReplacedVolume(WriteTransaction tx, VolumeOperation operation, string name)
     {
         operation.ReplacedVolume = name;
+        RestoredReplicas.NoteChange(tx, operation, isComplete: false);
         StoredVolumes.Put(tx, new() { Name = name, Copies = { NewCopy(tx, operation) } });
     }
 
@@ -153,6 +154,10 @@ internal static class StoredOperations
             throw Refusal.Precondition($"node {VolumeChecks.NameOf(tx, operation.TargetNodeId)} is {VolumeWait.StateOf(node)}");
         }
         stored.IsCommitted = true;
+        if (stored.Restore is { Command: "" })
+        {
+            RestoredReplicas.NoteChange(tx, operation, isComplete: true);
+        }
         Change(tx, operation, volume =>
         {
             // A move's tasks wait until its source has been marked. A restored cluster could start on it otherwise.

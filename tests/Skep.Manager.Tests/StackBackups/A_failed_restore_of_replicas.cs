@@ -1,0 +1,79 @@
+using Skep.Manager.Tests.Stacks;
+using Skep.Manager.Tests.Volumes;
+using Skep.Manager.VolumeOperations;
+using Skep.Specs.Labels;
+using Skep.V1;
+using StepAction = Skep.V1.VolumeStep.Types.Action;
+
+namespace Skep.Manager.Tests.StackBackups;
+
+/// <summary>Three members on three nodes, with one backup of their stack.</summary>
+[Slow]
+[Collection<WithRealAgents>]
+public sealed class A_failed_restore_of_replicas : StackWithBackups
+{
+    // The step that fails for the volumes with these names.
+    private (StepAction Step, string[] Volumes) _failure = (StepAction.None, []);
+
+    [Theory]
+    [InlineData(StepAction.Fetch, "restored: data-1, data-3; not restored: data-2")]
+    [InlineData(StepAction.Activate, "restored: data-1, data-3; unknown: data-2")]
+    public Task Cannot_be_abandoned_while_the_members_have_different_data(StepAction step, string states) => TestThread.StartAsync(() =>
+    {
+        DeployAndBackUp();
+        FailRestore(step, "data-2");
+
+        Assert.Contains($"have different data ({states})", Refused(Abandon));
+
+        FailRestore(StepAction.Fetch, "data-1", "data-2", "data-3");
+        Assert.Contains($"have different data ({states})", Refused(Abandon));
+        Assert.Contains("restored only in part", Refused(() => Await(Stacks.Start(new() { Name = Shop.Name }, StackCluster.Call))));
+    });
+
+    [Fact]
+    public Task Can_be_abandoned_once_the_other_data_is_released() => TestThread.StartAsync(() =>
+    {
+        DeployAndBackUp();
+        FailRestore(StepAction.Fetch, "data-2");
+
+        Await(Volumes.Release(new() { Name = "data-2" }, StackCluster.Call));
+
+        Assert.Equal(Shop.Name, Abandon().Stack);
+    });
+
+    protected override void Write()
+    {
+    }
+
+    private protected override IVolumeSession Intercept(IVolumeSession session, VolumeSessionRequest request) =>
+        _failure.Volumes.Contains(request.Volume) ? new FailingSession(session, _failure.Step) : session;
+
+    private void DeployAndBackUp()
+    {
+        StackService members = StormStack.WithVolume("db", "db:1", replicas: 3).With(static spec =>
+        {
+            spec.Annotations.Labels[SkepLabels.Replicated.Name] = "true";
+            spec.Task.Container.Mounts[0].Source = "data-{{.Task.Slot}}";
+            spec.Task.Placement = new() { MaxReplicas = 1 };
+        });
+        Assert.Equal(Deployment.Types.State.Succeeded, Deploy(members).State);
+        Run(2);
+        Assert.Empty(Finish(BackUpStack()));
+    }
+
+    private void FailRestore(StepAction step, params string[] volumes)
+    {
+        _failure = (step, volumes);
+        Assert.Contains("the disk is gone", Finish(RestoreStack()));
+    }
+
+    private IncompleteRestore Abandon() => Await(Backups.AbandonRestore(new() { Name = Shop.Name }, StackCluster.Call));
+
+    private sealed class FailingSession(IVolumeSession session, StepAction failing) : IVolumeSession
+    {
+        public Task<VolumeStepResult> RunAsync(VolumeStep step, DataSource? input, DataSink? output, CancellationToken ct) =>
+            step.Action == failing ? throw new IOException("the disk is gone") : session.RunAsync(step, input, output, ct);
+
+        public void Dispose() => session.Dispose();
+    }
+}

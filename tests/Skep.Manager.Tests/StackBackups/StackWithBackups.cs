@@ -1,0 +1,71 @@
+using Skep.Manager.StackBackups;
+using Skep.Manager.Tests.Stacks;
+using Skep.Manager.Tests.Volumes;
+using Skep.Manager.VolumeOperations;
+using Skep.V1;
+
+namespace Skep.Manager.Tests.StackBackups;
+
+/// <summary>Adds the real backups and restores of stacks, with a simulated repository.</summary>
+public abstract class StackWithBackups : CheckedCluster
+{
+    protected StackWithBackups()
+    {
+        Offsite = new(Cluster.Time);
+        Cluster.Write(static tx => StoredRepositories.Put(tx, new() { Name = "offsite", Repository = Repository }));
+        WaitForPoolWith(OwnThread);
+        OnLeaderChange += StartBackups;
+        StartBackups();
+    }
+
+    protected StackBackupsService Backups { get; private set; } = null!;
+
+    protected IEnumerable<BackupSnapshot> Manifests => Offsite.List($"{Repository.Location}/_stack.shop");
+
+    private protected TestThread OwnThread { get; } = new() { MaxWait = TimeSpan.FromSeconds(30) };
+
+    private protected SimulatedRepository Offsite { get; }
+
+    protected T Await<T>(Task<T> call)
+    {
+        while (!call.IsCompleted)
+        {
+            OwnThread.Serve();
+        }
+        return call.GetAwaiter().GetResult();
+    }
+
+    protected VolumeOperation BackUpStack() => Await(Backups.Backup(new() { Stack = Shop.Name }, StackCluster.Call));
+
+    protected VolumeOperation RestoreStack()
+    {
+        var request = new RestoreStackRequest { From = new() { Stack = Shop.Name }, Replace = true };
+        PreparedRestore prepared = Await(Backups.PrepareRestore(request, StackCluster.Call));
+        RestoreStackResponse response = Await(Backups.Restore(prepared.Request, StackCluster.Call));
+        Assert.Empty(response.Plan.AllErrors());
+        return response.Operation;
+    }
+
+    /// <summary>Adds a test's faults to a session.</summary>
+    private protected abstract IVolumeSession Intercept(IVolumeSession session, VolumeSessionRequest request);
+
+    private protected override Task<IVolumeSession> OpenAsync(string node, VolumeSessionRequest request, CancellationToken ct) =>
+        OwnThread.RunAsync(() => Intercept(
+            new SessionOnThread(OwnThread, Offsite.Open(request.OperationId.Length > 0 ? Disks.Open(node, request) : null)), request));
+
+    private void StartBackups()
+    {
+        Cluster.Start(Stacks.NewSequencer());
+        var parts = new BackupParts(Cluster.Store, Stacks, Digest, Leader, OpenAsync, new(null!), Cluster.Time) { KeyIterations = 1 };
+        Backups = new(parts);
+        Leader.RunForStack = Backups.RunAsync;
+    }
+
+    private sealed class SessionOnThread(TestThread thread, IVolumeSession session) : IVolumeSession
+    {
+        public async Task<VolumeStepResult> RunAsync(VolumeStep step, DataSource? input, DataSink? output, CancellationToken ct) =>
+            await await thread.RunAsync(() => session.RunAsync(step, input, output, ct));
+
+        public void Dispose() => session.Dispose();
+    }
+}

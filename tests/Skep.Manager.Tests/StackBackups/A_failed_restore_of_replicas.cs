@@ -41,6 +41,19 @@ public sealed class A_failed_restore_of_replicas : StackWithBackups
         Assert.Equal(Shop.Name, Abandon().Stack);
     });
 
+    [Fact]
+    public Task Stays_listed_as_failed_but_is_no_problem_after_it_was_abandoned() => TestThread.StartAsync(() =>
+    {
+        DeployAndBackUp();
+        FailRestore(StepAction.Fetch, "data-2");
+        Await(Volumes.Release(new() { Name = "data-2" }, StackCluster.Call));
+
+        Abandon();
+
+        Assert.Equal(VolumeOperation.Types.State.Failed, Leader.List().Last(static operation => operation.IsOfStack()).State);
+        Assert.DoesNotContain(Problems, static problem => problem.StartsWith("the restore of stack shop failed", StringComparison.Ordinal));
+    });
+
     protected override void Write()
     {
     }

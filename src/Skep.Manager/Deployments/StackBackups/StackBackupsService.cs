@@ -141,7 +141,7 @@ public sealed class StackBackupsService : Contract.StackBackupsBase
             ended.Value is { Kind: VolumeOperation.Types.Kind.Restore, State: VolumeOperation.Types.State.Failed }
             && ended.Value.Volumes[0] == VolumeBackups.OfStack(request.Name)).Take(ClusterStore.MaxChanges / 2))
         {
-            StoredOperations.Ended.Put(tx, id, new(failed) { State = VolumeOperation.Types.State.Canceled });
+            StoredOperations.Ended.Put(tx, id, new(failed) { IsAccepted = true });
         }
         return restore;
     }

@@ -35,14 +35,14 @@ internal static class VolumeProblems
         where detail is not null
         let what = schedule switch
         {
-            { SuspendedBecause.Length: > 0 } => "is suspended",
-            { Error.Length: > 0 } => "failed",
-            _ when schedule.OverdueAt.ToDateTimeOffset() <= now => "is overdue",
-            _ => "is incomplete",
+            { SuspendedBecause.Length: > 0 } => "scheduled backup is suspended",
+            { Error.Length: > 0 } => "last backup failed",
+            _ when schedule.OverdueAt.ToDateTimeOffset() <= now => "scheduled backup is overdue",
+            _ => "scheduled backup is incomplete",
         }
         select new Problem(ProblemKinds.Backup, schedule.Volume, ProblemSeverity.Warning, TimeSpan.Zero, () => Text(
             schedule.Volume,
-            $"The scheduled backup {what}; last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}",
+            $"The {what}; last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}",
             schedule.Gap.Length > 0 ? "See the cause in swarmctl cluster status" : "See the cause in swarmctl volume schedules",
             detail));
 
@@ -98,7 +98,7 @@ internal static class VolumeProblems
             where ended.Value.State != State.Canceled
             group ended.Value by (ended.Value.Kind, ended.Value.Volumes[0]) into same
             let last = same.MaxBy(static operation => operation.EndedAt)
-            where last.State == State.Failed && now - last.EndedAt.ToDateTimeOffset() < ShownFor
+            where last is { State: State.Failed, IsAccepted: false } && now - last.EndedAt.ToDateTimeOffset() < ShownFor
                 && !named.Contains((last.Volumes[0], last.Error))
             orderby last.EndedAt descending
             select new Problem(ProblemKinds.VolumeOperation, last.Volumes[0], ProblemSeverity.Warning, TimeSpan.Zero, () => Text(

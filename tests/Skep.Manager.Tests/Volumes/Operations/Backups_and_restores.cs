@@ -234,6 +234,19 @@ public sealed class Backups_and_restores : OperationCluster
         Assert.Empty(Problems);
     }
 
+    [Fact]
+    public void Do_not_blame_the_schedule_for_a_manual_backup_that_has_failed()
+    {
+        StartDatabase();
+        Schedule("@weekly");
+        Fail(StepAction.OpenRepository, "connection refused");
+
+        Finish(Backup());
+
+        Assert.StartsWith(
+            "The last backup failed", Assert.Single(Cluster.Store.Read(view => VolumeProblems.Find(view, Cluster.Now))).Describe().Summary);
+    }
+
     [Theory]
     [InlineData(30 * 24, 1)]
     [InlineData(0, 0)]

@@ -187,7 +187,8 @@ internal sealed class ConnectionListener(
                 ConnectionRequest.KindOneofCase.Port =>
                     await PortConnection.CarryAsync(controller, (int)request.Port.Port, request.Compress, client, responses),
                 ConnectionRequest.KindOneofCase.Copy =>
-                    await CopyConnection.CarryAsync(controller, request.Copy, request.Compress, client, responses),
+                    await new CopyConnection(directory, time, _stopping.Token)
+                        .CarryAsync(controller, request.Copy, request.Compress, client, responses),
                 ConnectionRequest.KindOneofCase.Display =>
                     await DisplayConnection.CarryAsync(
                         worker.Displays.Find(request.TaskId), request.Display, request.Compress, client, responses),

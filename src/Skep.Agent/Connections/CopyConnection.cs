@@ -6,9 +6,14 @@ using Skep.V1;
 namespace Skep.Agent.Connections;
 
 /// <summary>Copies files from or to a task as a tar archive.</summary>
-internal static class CopyConnection
+/// <param name="stateDirectory">Holds an archive until it is complete.</param>
+/// <param name="stopping">Ends with the agent.</param>
+internal sealed class CopyConnection(string stateDirectory, TimeProvider time, CancellationToken stopping)
 {
-    public static async Task<ConnectionEnd> CarryAsync(
+    // An extraction that has begun continues without its client, because stopping it would truncate a file.
+    private static readonly TimeSpan TimeWithoutClient = TimeSpan.FromMinutes(30);
+
+    public async Task<ConnectionEnd> CarryAsync(
         IController controller, CopyRequest request, bool compress, ClientFrames client, IClientStreamWriter<TaskFrame> responses)
     {
         if (controller is not IFileController files)
@@ -41,9 +46,13 @@ internal static class CopyConnection
         string directory = kind == PathKind.Directory
             ? request.Path
             : Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(request.Path)) ?? "/";
+        using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+        using var extracting = CancellationTokenSource.CreateLinkedTokenSource(stopping, timeout.Token);
+        await using CancellationTokenRegistration countdown = client.Gone.Register(() => timeout.CancelAfter(TimeWithoutClient));
         try
         {
-            await files.ExtractAsync(directory, archive.Reader.AsStream(), client.Gone);
+            await ArchiveSpool.In(stateDirectory).ExtractAsync(
+                archive.Reader.AsStream(), (source, ct) => files.ExtractAsync(directory, source, ct), client.Gone, extracting.Token);
         }
         finally
         {

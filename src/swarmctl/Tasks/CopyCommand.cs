@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.IO.Compression;
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.V1;
 using Swarmctl.Connection;
+using Swarmctl.Output;
 
 namespace Swarmctl.Tasks;
 
@@ -61,7 +63,7 @@ internal static class CopyCommand
             }
             else
             {
-                await TaskArchive.ExtractAsync(archive, to, ct);
+                WarnOfSpecialFiles(s, await TaskArchive.ExtractAsync(archive, to, ct));
             }
             // The archive may end before the connection does, which says whether it was complete.
             await archive.CopyToAsync(Stream.Null, ct);
@@ -74,6 +76,16 @@ internal static class CopyCommand
         if (channel.Error.Length > 0)
         {
             throw new UserException(channel.Error);
+        }
+    }
+
+    private static void WarnOfSpecialFiles(Session s, List<string> names)
+    {
+        if (names.Count > 0)
+        {
+            s.Around.Warn(OneLine.Of(
+                $"devices and pipes were not copied: {UserText.List(names)}. A tar archive keeps them: swarmctl task cp TASK:PATH - | "
+                + "tar -xf -"));
         }
     }
 
@@ -98,9 +110,17 @@ internal static class CopyCommand
         Task sending = from == Archive
             ? channel.SendAllAsync(s.Around.OpenInput(), ct)
             : TaskArchive.ArchiveAsync(
-                from, there.IsFolder ? null : Path.GetFileName(Path.TrimEndingDirectorySeparator(path)), channel, ct);
+                from, there.IsFolder ? null : Path.GetFileName(Path.TrimEndingDirectorySeparator(path)), channel.SendAllAsync, ct);
         // The task's side ends the connection when it has everything, or cannot continue.
-        await channel.Output.CopyToAsync(Stream.Null, ct);
+        Task ending = channel.Output.CopyToAsync(Stream.Null, ct);
+        await Task.WhenAny(sending, ending);
+
+        // If the source cannot be read, the task's side would wait for the rest. It copies nothing once the connection is closed.
+        if (sending.Exception?.InnerException is UserException or IOException)
+        {
+            await sending;
+        }
+        await ending;
         if (channel.Error.Length > 0)
         {
             throw new UserException(channel.Error);

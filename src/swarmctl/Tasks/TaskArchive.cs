@@ -1,6 +1,6 @@
 using System.Formats.Tar;
-using System.IO.Pipelines;
 using Skep.Linux;
+using Skep.Storage;
 
 namespace Swarmctl.Tasks;
 
@@ -13,45 +13,35 @@ internal static class TaskArchive
     /// <summary>Sends a file or directory.</summary>
     /// <param name="path">Its path on this machine.</param>
     /// <param name="name">The name that it gets in the task; null for its own.</param>
-    public static async Task ArchiveAsync(string path, string? name, TaskChannel channel, CancellationToken ct)
+    /// <param name="send">Reads the archive. If a file cannot be read, it gets an exception instead of the archive's end.</param>
+    public static async Task ArchiveAsync(string path, string? name, Func<Stream, CancellationToken, Task> send, CancellationToken ct)
     {
         string full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 
         // As in docker cp, "dir/." means the directory's contents.
         bool isContent = path is "." or ".." || path.EndsWith("/.", StringComparison.Ordinal) || full == "/";
         string root = name ?? (isContent ? Content : Path.GetFileName(full));
-        var pipe = new Pipe();
-        Task sending = SendAsync();
         try
         {
-            await using var archive = new TarWriter(pipe.Writer.AsStream(), TarEntryFormat.Pax);
-            await AddAsync(archive, full, root, ct);
+            await StreamPipe.RunAsync(WriteAllAsync, send, ct);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new UserException(e.Message);
         }
-        await pipe.Writer.CompleteAsync();
-        await sending;
 
-        async Task SendAsync()
+        async Task WriteAllAsync(Stream target, CancellationToken token)
         {
-            try
-            {
-                await channel.SendAllAsync(pipe.Reader.AsStream(), ct);
-            }
-            finally
-            {
-                // Unblocks a writer that still waits for the reader.
-                await pipe.Reader.CompleteAsync();
-            }
+            await using var archive = new TarWriter(target, TarEntryFormat.Pax, leaveOpen: true);
+            await AddAsync(archive, full, root, token);
         }
     }
 
     /// <summary>Extracts an archive from a task. Nothing is written outside the destination, whatever the archive contains.</summary>
     /// <param name="to">An existing directory, or the new name of the extracted file or directory.</param>
+    /// <returns>The names of the devices and pipes, which it leaves out.</returns>
     /// <exception cref="UserException">The destination is invalid, an entry is outside it, or a name is not UTF-8.</exception>
-    public static async Task ExtractAsync(Stream archive, string to, CancellationToken ct)
+    public static async Task<List<string>> ExtractAsync(Stream archive, string to, CancellationToken ct)
     {
         bool intoDirectory = Directory.Exists(to);
         string target = Path.TrimEndingDirectorySeparator(Path.GetFullPath(to));
@@ -63,6 +53,7 @@ internal static class TaskArchive
         // Links come last, so that no entry is written through one.
         var links = new List<(string Path, TarEntry Entry)>();
         var skipped = new NonUtf8Names();
+        List<string> special = [];
         await using var headers = new TarHeaderRecorder(archive);
         await using var reader = new TarReader(headers, leaveOpen: true);
         try
@@ -86,6 +77,10 @@ internal static class TaskArchive
                 {
                     links.Add((path, entry));
                 }
+                else if (entry.EntryType is TarEntryType.Fifo or TarEntryType.BlockDevice or TarEntryType.CharacterDevice)
+                {
+                    special.Add(entry.Name);
+                }
                 else
                 {
                     await WriteAsync(entry, path, target, ct);
@@ -101,6 +96,7 @@ internal static class TaskArchive
             throw new UserException(e.Message);
         }
         skipped.ThrowIfAny("All other files were copied", "swarmctl task cp TASK:PATH - | tar -xf -");
+        return special;
     }
 
     private static string[] PartsOf(string entry) =>

@@ -26,4 +26,21 @@ public sealed class A_copy_that_ends_early : IDisposable
 
         Assert.Equal("precious", await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(_root))));
     }
+
+    [Fact]
+    public async Task Is_not_sent_as_a_complete_archive()
+    {
+        bool hasEnded = false;
+
+        await Assert.ThrowsAsync<UserException>(
+            () => TaskArchive.ArchiveAsync(Path.Combine(_root, "vanished"), name: null, SendAsync, TestContext.Current.CancellationToken));
+
+        Assert.False(hasEnded);
+
+        async Task SendAsync(Stream archive, CancellationToken ct)
+        {
+            await archive.CopyToAsync(Stream.Null, ct);
+            hasEnded = true;
+        }
+    }
 }

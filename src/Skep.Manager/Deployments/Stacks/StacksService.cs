@@ -40,7 +40,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     internal PullImage PullImage { get; init; } = static (_, _, _, _) => Task.FromResult<string?>(null);
 
     /// <summary>Has nodes report their volumes. It does nothing if there are no agents.</summary>
-    internal Func<IEnumerable<Node>, CancellationToken, Task> RefreshVolumes { get; init; } = static (_, _) => Task.CompletedTask;
+    internal RefreshVolumes RefreshVolumes { get; init; } = static (_, _) => Task.FromResult<List<Node>>([]);
 
     /// <summary>Asks nodes about paths. None responds if there are no agents.</summary>
     internal FindDirectories SearchDirectories { get; init; } = static (_, _, _) => Task.FromResult(BindSearch.None);
@@ -265,10 +265,12 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         }
         StackSpec stack = request.Stack;
         await UntilChangedNetworksAreGoneAsync(stack, ct);
-        await new UnrecordedVolumes(store, RefreshVolumes).RefreshAsync(stack.Services.Select(static service => service.Spec), ct);
-        const uint Code = (uint)StatusCode.FailedPrecondition;
-        List<string> errors = await Directories.InspectAsync(stack, ct);
-        return errors.ConvertAll(static text => new SpecProblem { Field = "directories", Message = text, Code = Code });
+        string? doubt = await new UnrecordedVolumes(store, RefreshVolumes).RefreshAsync([.. stack.Services.Select(static s => s.Spec)], ct);
+        List<SpecProblem> errors = (await Directories.InspectAsync(stack, ct)).ConvertAll(static text => ErrorOf("directories", text));
+        return doubt is null ? errors : [ErrorOf("volumes", doubt), .. errors];
+
+        static SpecProblem ErrorOf(string field, string text) =>
+            new() { Field = field, Message = text, Code = (uint)StatusCode.FailedPrecondition };
     }
 
     private async Task<DeployStackResponse> StartDeploymentAsync(

@@ -46,9 +46,13 @@ internal sealed class NodeVolumes(ConnectionBroker broker, TimeProvider time)
             + $"{(end is null ? failure : UserText.Quote(end.Error))}; try again");
     }
 
-    /// <summary>Has nodes report their volumes now. For one that does not respond in time, its last report counts.</summary>
-    public Task RefreshAsync(IEnumerable<Node> nodes, CancellationToken ct) =>
-        Task.WhenAll(nodes.Select(node => SendPatientlyAsync(node, new() { ReportVolumes = true }, RefreshTimeout, ct)));
+    /// <inheritdoc cref="RefreshVolumes"/>
+    public async Task<List<Node>> RefreshAsync(List<Node> nodes, CancellationToken ct)
+    {
+        (ConnectionEnd? End, string)[] responses =
+            await Task.WhenAll(nodes.Select(node => SendPatientlyAsync(node, new() { ReportVolumes = true }, RefreshTimeout, ct)));
+        return [.. nodes.Where((_, i) => responses[i].End is not { Error: "" })];
+    }
 
     /// <inheritdoc cref="FindDirectories"/>
     public async Task<BindSearch> FindDirectoriesAsync(List<Node> nodes, IEnumerable<string> paths, CancellationToken ct)

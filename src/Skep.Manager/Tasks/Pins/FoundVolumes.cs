@@ -76,6 +76,11 @@ internal sealed class FoundVolumes
     /// <summary>Whether any node has a volume, even an empty one.</summary>
     public bool Has(string volume) => _byName.ContainsKey(volume);
 
+    /// <summary>Whether any node has files in a volume.</summary>
+    public bool HasData(string volume) => _byName.GetValueOrDefault(volume)?.Values.Any(static disk => disk.HasData) == true;
+
+    public bool HasReportOf(string nodeId) => _byNode.ContainsKey(nodeId);
+
     public DiskVolume? On(string nodeId, string volume) => _byName.GetValueOrDefault(volume)?.GetValueOrDefault(nodeId);
 
     /// <summary>The anonymous volumes with data that Docker Compose has had, by the name that their service gets in a stack.</summary>

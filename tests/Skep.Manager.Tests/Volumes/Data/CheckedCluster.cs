@@ -46,6 +46,9 @@ public abstract class CheckedCluster : OperationCluster
     /// <summary>False for agents of release 0.3.0, which neither report nor ask.</summary>
     protected bool AgentsCheck { get; set; } = true;
 
+    /// <summary>The nodes that do not respond when a plan asks for their volumes.</summary>
+    protected HashSet<string> SilentNodes { get; } = [];
+
     protected int MaxReported { get; set; } = NamedVolumes.MaxReported;
 
     /// <summary>The containers that write to a volume and are not tasks.</summary>
@@ -193,8 +196,8 @@ public abstract class CheckedCluster : OperationCluster
             PullImage = static (_, request, _, _) => Task.FromResult(request.Image == "missing" ? "not found" : null),
             RefreshVolumes = (nodes, _) =>
             {
-                nodes.Where(_ => AgentsCheck).ToList().ForEach(node => Report(node.Id));
-                return Task.CompletedTask;
+                nodes.FindAll(node => AgentsCheck && !SilentNodes.Contains(node.Id)).ForEach(node => Report(node.Id));
+                return Task.FromResult(nodes.FindAll(node => SilentNodes.Contains(node.Id)));
             },
         };
         Cluster.Start(Stacks.NewDeployer());

@@ -49,6 +49,34 @@ public sealed class Volumes_from_before_the_cluster : CheckedCluster
         Assert.True(Assert.Single(StartDeployment(Database("db")).Plan.Volumes).Adopted);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Are_an_error_in_a_plan_while_a_silent_node_may_have_them(bool hasReportedItEmpty)
+    {
+        if (hasReportedItEmpty)
+        {
+            Leave("n3", 0);
+        }
+        Disks.Data[("n3", Data)] = Written[Data] = 7;
+        SilentNodes.Add("n3");
+
+        Assert.StartsWith("cannot tell whether volume data has data on n3", Assert.Single(StartDeployment(Database("db")).Plan.AllErrors()));
+
+        SilentNodes.Clear();
+        Deploy(Database("db"));
+        AssertWritesOn("n3");
+    }
+
+    [Fact]
+    public void Are_not_expected_on_a_silent_node_whose_last_report_lacks_them()
+    {
+        Run(2);
+        SilentNodes.Add("n3");
+
+        Assert.Empty(StartDeployment(Database("db")).Plan.AllErrors());
+    }
+
     [Fact]
     public void Are_adopted_by_a_service_which_waits_if_their_node_is_down()
     {

@@ -108,7 +108,11 @@ public sealed partial class ControlService
         errors.ThrowFirst();
         if (Unrecorded is not null && !spec.IsGlobal() && !SkepLabels.Requested(spec).HasPerNodeVolumes)
         {
-            await Unrecorded.RefreshAsync([spec], context?.CancellationToken ?? default);
+            string? doubt = await Unrecorded.RefreshAsync([spec], context?.CancellationToken ?? default);
+            if (doubt is not null)
+            {
+                throw Refusal.Precondition(doubt);
+            }
         }
         return await AdmitAsync(errors, admit, context);
     }

@@ -8,8 +8,8 @@ public interface IStreamsRecords
     /// <summary>Fails if a backup could not begin.</summary>
     Task CheckAsync(StreamsSelection selection, CancellationToken ct);
 
-    /// <returns>Warnings.</returns>
-    Task<List<string>> BackUpAsync(StreamsSelection selection, Stream output, CancellationToken ct);
+    /// <returns>Warnings, and the topics of which it has records.</returns>
+    Task<VolumeStepResult> BackUpAsync(StreamsSelection selection, Stream output, CancellationToken ct);
 
     /// <summary>Reads a backup into topics that clients do not see yet.</summary>
     /// <returns>The step that gives them their names, which returns warnings.</returns>

@@ -99,6 +99,21 @@ public sealed class A_restic_repository : Scratch
     }
 
     [Fact]
+    public async Task Keeps_the_last_snapshot_with_the_records_of_a_topic_that_was_emptied()
+    {
+        await Repository().OpenAsync(default);
+        List<string> ids = [];
+        foreach (string[] topics in (string[][])[["orders", "clicks"], ["orders", "clicks"], ["clicks"], ["clicks"]])
+        {
+            ids.Add((await Repository().VerifyAsync((await DumpAsync(1)).Snapshots[0].Id, default, topics: topics)).Id);
+        }
+
+        await Repository().PruneAsync(ids[3], keep: 1, default);
+
+        Assert.Equal([ids[1], ids[3]], (await Repository().ListAsync(default)).Select(static snapshot => snapshot.Id));
+    }
+
+    [Fact]
     public async Task Is_verified_beside_a_reader_and_with_attributes_that_tar_cannot_express()
     {
         Shell(Source.Data, """echo > file; setfattr -n user.a=b -v c file; ln -s "$(printf 'caf\351')" latin""");

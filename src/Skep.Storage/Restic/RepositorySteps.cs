@@ -16,7 +16,9 @@ public static class RepositorySteps
                 await repository.OpenAsync(ct, step.MustExist);
                 return new();
             case StepAction.Verify:
-                return new() { Snapshots = { await repository.VerifyAsync(step.Snapshot, ct, step.SizeBytes, step.BackupId) } };
+                BackupSnapshot verified =
+                    await repository.VerifyAsync(step.Snapshot, ct, step.SizeBytes, step.BackupId, step.TopicsWithRecords);
+                return new() { Snapshots = { verified } };
             case StepAction.Prune:
                 await repository.PruneAsync(step.Snapshot, step.Keep, ct, step.Expired);
                 return new();

@@ -16,7 +16,8 @@ namespace Skep.Storage.Restic;
 /// <param name="cacheDirectory">For restic's encrypted metadata; null for no cache.</param>
 public sealed class ResticRepository(BackupRepository repository, string clusterId, string? cacheDirectory, TimeProvider time)
 {
-    private const string Verified = "verified", Unverified = "unverified", DumpPath = "/dump", SizeTag = "size=", BackupTag = "backup=";
+    private const string Verified = "verified", Unverified = "unverified", DumpPath = "/dump";
+    private const string SizeTag = "size=", BackupTag = "backup=", TopicsTag = "topics=";
 
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromHours(1);
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromMinutes(1);
@@ -97,31 +98,36 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
 
     /// <summary>Reads a whole snapshot back from the storage, and tags it.</summary>
     /// <param name="backupId">Of the stack's backup that it is a part of; empty for none.</param>
+    /// <param name="topics">Those of which it has records.</param>
     /// <returns>The snapshot, which has a new ID.</returns>
-    public async Task<BackupSnapshot> VerifyAsync(string id, CancellationToken ct, ulong sizeBytes = 0, string backupId = "")
+    public async Task<BackupSnapshot> VerifyAsync(
+        string id, CancellationToken ct, ulong sizeBytes = 0, string backupId = "", ICollection<string>? topics = null)
     {
         await CheckAsync(id, ct);
 
         // A leader of an earlier release does not send the size.
         string tags = sizeBytes > 0 ? $"{Verified},{SizeTag}{sizeBytes}" : Verified;
         tags += backupId.Length > 0 ? $",{BackupTag}{backupId}" : "";
+        tags += topics?.Count > 0 ? $",{TopicsTag}{LastRecords.DigestOf(topics)}" : "";
         await RunWithLockAsync(Command(StallTimeout, ["tag", "--set", tags, id, .. Cache]), ct);
-        return (await SnapshotsAsync(ct)).Find(s => s.Tag == Verified && s.Original.StartsWith(id, StringComparison.Ordinal)).Snapshot
+        return (await SnapshotsAsync(ct)).Find(s => s.Tag == Verified && s.Original.StartsWith(id, StringComparison.Ordinal))?.Snapshot
             ?? throw new IOException($"snapshot {id} is missing in {repository.Location} after its verification");
     }
 
-    /// <summary>Deletes this cluster's unverified snapshots, and its oldest verified ones.</summary>
+    /// <summary>Deletes this cluster's unverified snapshots, and its oldest verified ones except for <see cref="LastRecords"/>.</summary>
     /// <param name="latest">Always remains, even if a clock has gone back.</param>
     /// <param name="keep">How many of its kind remain; 0 for all.</param>
     /// <param name="further">The IDs of verified snapshots to delete besides.</param>
     public async Task PruneAsync(string latest, uint keep, CancellationToken ct, ICollection<string>? further = null)
     {
-        ILookup<string, BackupSnapshot> own = (await SnapshotsAsync(ct))
-            .Where(s => s.Snapshot.ClusterId == clusterId).ToLookup(static s => s.Tag, static s => s.Snapshot);
+        List<Listed> listed = (await SnapshotsAsync(ct)).FindAll(s => s.Snapshot.ClusterId == clusterId);
+        ILookup<string, BackupSnapshot> own = listed.ToLookup(static s => s.Tag, static s => s.Snapshot);
+        List<string> spared =
+            LastRecords.Find([.. listed.Where(static s => s.Tag == Verified).Select(static s => (s.Snapshot.Id, s.Topics))]);
         bool? isDump = own[Verified].FirstOrDefault(s => s.Id == latest)?.IsDump;
         IEnumerable<BackupSnapshot> expired =
             keep == 0 ? [] : own[Verified].Where(s => s.IsDump == isDump && s.Id != latest).SkipLast((int)keep - 1);
-        expired = expired.Union(own[Verified].Where(s => further?.Contains(s.Id) == true));
+        expired = expired.Union(own[Verified].Where(s => further?.Contains(s.Id) == true)).ExceptBy(spared, static s => s.Id);
         foreach (string[] ids in own[Unverified].Concat(expired).Select(static s => s.Id).Chunk(1_000))
         {
             await RunWithLockAsync(SilentCommand(["forget", "--prune", .. Cache, .. ids]), ct);
@@ -221,17 +227,17 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
             CreatedAt = ((DateTimeOffset)json["time"]!).ToTimestamp(),
             ClusterId = (string?)json["hostname"] ?? "",
             IsDump = (string?)json["paths"]?[0] == DumpPath,
-            BackupId = ValueOf(BackupTag) ?? "",
+            BackupId = ValueOf(json, BackupTag) ?? "",
         };
-        if (ulong.TryParse(ValueOf(SizeTag), CultureInfo.InvariantCulture, out ulong size))
+        if (ulong.TryParse(ValueOf(json, SizeTag), CultureInfo.InvariantCulture, out ulong size))
         {
             snapshot.SizeBytes = size;
         }
         return snapshot;
-
-        string? ValueOf(string prefix) => (json["tags"]?.AsArray() ?? []).Select(static tag => (string?)tag)
-            .FirstOrDefault(tag => tag?.StartsWith(prefix, StringComparison.Ordinal) == true)?[prefix.Length..];
     }
+
+    private static string? ValueOf(JsonNode snapshot, string prefix) => (snapshot["tags"]?.AsArray() ?? []).Select(static t => (string?)t)
+        .FirstOrDefault(tag => tag?.StartsWith(prefix, StringComparison.Ordinal) == true)?[prefix.Length..];
 
     // These commands need the repository for themselves, and any reader holds a lock. The tasks are running by now.
     private async Task RunWithLockAsync(ResticCommand command, CancellationToken ct)
@@ -280,11 +286,13 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
         return text;
     }
 
-    private async Task<List<(BackupSnapshot Snapshot, string Tag, string Original)>> SnapshotsAsync(CancellationToken ct) =>
+    private async Task<List<Listed>> SnapshotsAsync(CancellationToken ct) =>
     [
         .. from json in JsonNode.Parse(await OutputAsync(["snapshots", "--json", "--no-lock", .. Cache], ct))?.AsArray() ?? []
            let snapshot = SnapshotOf(json)
            orderby snapshot.CreatedAt
-           select (snapshot, (string?)json["tags"]?[0] ?? "", (string?)json["original"] ?? ""),
+           select new Listed(snapshot, (string?)json["tags"]?[0] ?? "", (string?)json["original"] ?? "", ValueOf(json, TopicsTag) ?? ""),
     ];
+
+    private sealed record Listed(BackupSnapshot Snapshot, string Tag, string Original, string Topics);
 }

@@ -25,6 +25,8 @@ internal sealed class PartitionBackup(PartitionLeaders leaders, PartitionId id, 
 
     public bool IsDone => Position >= Math.Max(end, _stable);
 
+    public bool HasRecords { get; private set; }
+
     /// <summary>Whether it has records from after the moment, because compaction had put them in the place of earlier ones.</summary>
     public bool HasPassedMoment => _stable > before.Stable;
 
@@ -105,6 +107,7 @@ internal sealed class PartitionBackup(PartitionLeaders leaders, PartitionId id, 
                 // The new checksum would hide a corruption on the way here.
                 ReadOnlySpan<byte> intact = batch.IsIntact ? batch.Bytes : throw new IOException("a batch has arrived corrupt; try again");
                 MirroredBatches.RemoveProducer(RecordsFormat.WriteBatch(output, intact), sourceEpoch: -1);
+                HasRecords = true;
             }
 
             Position = batch.LastOffset + 1;

@@ -21,7 +21,7 @@ public sealed class RecordBackups(StreamsService streams, TimeProvider time) : I
     public Task CheckAsync(StreamsSelection selection, CancellationToken ct) =>
         AsLeaderAsync(() => Task.FromResult(TopicSelection.Among(streams.Metadata.Names.Keys, selection, "the cluster")), ct);
 
-    public Task<List<string>> BackUpAsync(StreamsSelection selection, Stream output, CancellationToken ct) =>
+    public Task<VolumeStepResult> BackUpAsync(StreamsSelection selection, Stream output, CancellationToken ct) =>
         AsLeaderAsync(() => new RecordsBackup(streams, time, output).WriteAsync(selection, ct), ct);
 
     public async Task<Func<CancellationToken, Task<List<string>>>> StageAsync(

@@ -24,9 +24,10 @@ internal sealed class RecordsBackup(StreamsService streams, TimeProvider time, S
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly List<string> _pastMoment = [];
     private readonly List<string> _lackingUnread = [];
+    private readonly HashSet<string> _withRecords = [];
 
-    /// <returns>Warnings.</returns>
-    public async Task<List<string>> WriteAsync(StreamsSelection selection, CancellationToken ct)
+    /// <inheritdoc cref="IStreamsRecords.BackUpAsync"/>
+    public async Task<VolumeStepResult> WriteAsync(StreamsSelection selection, CancellationToken ct)
     {
         StreamsMetadata metadata = streams.Metadata;
         IEnumerable<string> visible = metadata.Names.Keys
@@ -62,7 +63,7 @@ internal sealed class RecordsBackup(StreamsService streams, TimeProvider time, S
         warnings.ForEach(warning => Write(new() { Warning = warning }));
         Write(new() { IsComplete = true });
         await FlushAsync(ct);
-        return warnings;
+        return new() { Warnings = { warnings }, TopicsWithRecords = { complete.Where(_withRecords.Contains) } };
     }
 
     private IEnumerable<string> Warnings()
@@ -125,6 +126,7 @@ internal sealed class RecordsBackup(StreamsService streams, TimeProvider time, S
                 }
 
                 Write(new() { PartitionEnd = partition.Position });
+                _withRecords.UnionWith(partition.HasRecords ? [topic.Name] : []);
                 _pastMoment.AddRange(partition.HasPassedMoment ? [topic.Name] : []);
                 _lackingUnread.AddRange(positions[index].Any(offset => offset < partition.DeletedBefore) ? [topic.Name] : []);
             }

@@ -26,6 +26,7 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
     private readonly string _stack = VolumeBackups.StackOf(attempt.Stored.Backup.Volume)!;
     private readonly StackBackupSettings _settings = attempt.Stored.Backup.Stack;
     private readonly Dictionary<string, List<BackupSnapshot>> _snapshots = [];
+    private readonly List<string> _topicsWithRecords = [];
     private StackBackupManifest _manifest = null!;
     private StackRepository _repository = null!;
     private IVolumeSession _here = null!;
@@ -192,6 +193,7 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         attempt.Step = "backing up the topics";
         await _repository.OpenAsync(StackRepository.Topics, ct);
         VolumeStepResult made = await streams.RunAsync(await _repository.StepAsync(StackRepository.Topics, StepAction.BackUp), ct);
+        _topicsWithRecords.AddRange(made.TopicsWithRecords);
         return await VerifyAsync(_here, StackRepository.Topics, made, ct);
     }
 
@@ -204,6 +206,7 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         VolumeStep step = await _repository.StepAsync(part, StepAction.Verify);
         (step.Snapshot, step.BackupId) = (made.Snapshots.Single().Id, BackupId);
         step.SizeBytes = part == StackRepository.Manifests ? attempt.TransferredBytes : made.SizeBytes;
+        step.TopicsWithRecords.Add(part == StackRepository.Manifests ? _topicsWithRecords : []);
         string snapshot = (await session.RunAsync(step, ct)).Snapshots.Single().Id;
         try
         {
@@ -243,6 +246,10 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
             await ListFormerPartsAsync(backup, ct);
         }
         await _repository.DeleteAsync(StackRepository.Manifests, expired.Select(static backup => backup.Id), ct);
+
+        // The repository keeps the last backup that has the records of a topic.
+        List<BackupSnapshot> remaining = expired.Count == 0 ? [] : await _repository.ListAsync(StackRepository.Manifests, ct);
+        expired.RemoveAll(backup => remaining.Exists(kept => kept.Id == backup.Id));
         foreach ((string part, List<BackupSnapshot> snapshots) in _snapshots.Where(static p => p.Key != StackRepository.Manifests))
         {
             await _repository.DeleteAsync(part, Retention.UnusedParts(snapshots, backups, expired), ct);

@@ -38,6 +38,16 @@ public sealed class A_backup_of_topics
     });
 
     [Fact]
+    public void Names_the_topics_of_which_it_has_records() => SimulatedCluster.ForSeeds(1, 1, static cluster =>
+    {
+        cluster.Create([1]);
+        cluster.Create([1]);
+        cluster.ClientOf(1).Produce("topic2", Batches.Of("record"));
+
+        Assert.Equal(["topic2"], cluster.BackedUpTopics());
+    });
+
+    [Fact]
     public void Lacks_no_key_although_compaction_replaces_its_records_meanwhile() => SimulatedCluster.ForSeeds(3, 1, cluster =>
     {
         cluster.Create([1]);

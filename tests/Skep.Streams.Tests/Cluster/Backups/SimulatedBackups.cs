@@ -17,7 +17,12 @@ internal static class SimulatedBackups
     }
 
     public static Task<List<string>> StartBackup(this SimulatedCluster cluster, Stream output, params string[] topics) =>
-        Start(cluster, backups => backups.BackUpAsync(new() { Topics = { topics } }, output, default));
+        Start(cluster, async backups => [.. (await backups.BackUpAsync(new() { Topics = { topics } }, output, default)).Warnings]);
+
+    /// <summary>The topics of which a backup has records.</summary>
+    public static List<string> BackedUpTopics(this SimulatedCluster cluster) =>
+        cluster.Finish(Start(
+            cluster, static async backups => [.. (await backups.BackUpAsync(new(), Stream.Null, default)).TopicsWithRecords]));
 
     /// <returns>Warnings.</returns>
     public static List<string> Restore(this SimulatedCluster cluster, byte[] backup, StreamsSelection? selection = null) =>

@@ -16,7 +16,7 @@ internal sealed class StreamsSession(IStreamsRecords records, StreamsSelection s
         var repository = new ResticRepository(step.Repository, step.ClusterId, cacheDirectory: null, time);
         var result = new VolumeStepResult();
         async Task BackUpAsync(Stream target, CancellationToken token) =>
-            result.Warnings.Add(await records.BackUpAsync(selection, target, token));
+            result.MergeFrom(await records.BackUpAsync(selection, target, token));
         async Task StageAsync(Stream source, CancellationToken token) => _activate = await records.StageAsync(selection, source, token);
         switch (step.Action)
         {

@@ -41,7 +41,8 @@ internal sealed class VolumeBackup(OperationAttempt attempt, BackupVolumeRequest
 
         attempt.Step = "verifying the snapshot";
         (step.Snapshot, step.SizeBytes) = (made.Snapshots.Single().Id, made.SizeBytes);
-        step.Snapshot = (await session.RunAsync(new VolumeStep(step) { Action = StepAction.Verify }, ct)).Snapshots.Single().Id;
+        var verify = new VolumeStep(step) { Action = StepAction.Verify, TopicsWithRecords = { made.TopicsWithRecords } };
+        step.Snapshot = (await session.RunAsync(verify, ct)).Snapshots.Single().Id;
 
         // A repository that is never pruned fills its storage, so that is a failure, too.
         attempt.Step = "deleting old snapshots";

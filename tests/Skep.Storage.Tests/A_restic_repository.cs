@@ -114,6 +114,18 @@ public sealed class A_restic_repository : Scratch
     }
 
     [Fact]
+    public async Task Refuses_to_fetch_a_snapshot_that_would_fill_the_disk()
+    {
+        await Repository().OpenAsync(default);
+        await Repository().VerifyAsync((await DumpAsync(1)).Snapshots[0].Id, default, sizeBytes: 1UL << 60);
+        Target.Stage(0);
+
+        await FailsAsync("not enough disk space", Repository().FetchAsync("", isDump: true, Target, default));
+
+        Assert.False(File.Exists(Target.StagedDump));
+    }
+
+    [Fact]
     public async Task Is_verified_beside_a_reader_and_with_attributes_that_tar_cannot_express()
     {
         Shell(Source.Data, """echo > file; setfattr -n user.a=b -v c file; ln -s "$(printf 'caf\351')" latin""");

@@ -173,11 +173,15 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
         BackupSnapshot snapshot = await FindAsync(id, isDump, ct);
         if (isDump)
         {
+            volume.CheckSpace((long)snapshot.SizeBytes);
             await using FileStream file = File.Create(volume.StagedDump);
             await ReadDumpAsync(snapshot, file, ct);
             return snapshot;
         }
         string[] sparse = (await OutputAsync(["restore", "--help"], ct)).Contains("--sparse", StringComparison.Ordinal) ? ["--sparse"] : [];
+
+        // restic allocates each file at once, before anything sees the disk fill up. With holes, the size says too little.
+        volume.CheckSpace(sparse.Length == 0 ? (long)snapshot.SizeBytes : 0);
         await SilentCommand(["restore", snapshot.Id, "--target", volume.Staging, "--verify", "--no-lock", "--no-cache", .. sparse])
             .RunAsync(ct);
         volume.AdoptStagedTree();

@@ -1,3 +1,4 @@
+using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Storage.Restic;
 using Skep.Storage.Trees;
@@ -123,6 +124,17 @@ public sealed class A_restic_repository : Scratch
         await FailsAsync("not enough disk space", Repository().FetchAsync("", isDump: true, Target, default));
 
         Assert.False(File.Exists(Target.StagedDump));
+    }
+
+    [Fact]
+    public async Task Dates_a_snapshot_with_the_time_of_its_data()
+    {
+        var moment = new Timestamp { Seconds = 1_700_000_000 };
+        await Repository().OpenAsync(default);
+
+        await VerifyAsync(Repository().BackUpAsync(static (input, ct) => input.WriteAsync([1], 0, 1, ct), default, moment));
+
+        Assert.Equal(moment, Assert.Single(await Repository().ListAsync(default)).CreatedAt);
     }
 
     [Fact]

@@ -164,6 +164,7 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
         start.Environment["RESTIC_REPOSITORY"] = Repository.Location;
         start.Environment["RESTIC_PASSWORD"] = Repository.Passphrase;
         start.Environment["RESTIC_PROGRESS_FPS"] = "1";
+        start.Environment["TZ"] = "UTC"; // for --time, which takes no zone
         start.Environment["AWS_ACCESS_KEY_ID"] = Repository.AccessKeyId;
         start.Environment["AWS_SECRET_ACCESS_KEY"] = Repository.SecretAccessKey;
         start.Environment["AWS_DEFAULT_REGION"] = Repository.Region;

@@ -16,7 +16,7 @@ namespace Skep.Storage.Restic;
 /// <param name="cacheDirectory">For restic's encrypted metadata; null for no cache.</param>
 public sealed class ResticRepository(BackupRepository repository, string clusterId, string? cacheDirectory, TimeProvider time)
 {
-    private const string Verified = "verified", Unverified = "unverified", DumpPath = "/dump";
+    private const string Verified = "verified", Unverified = "unverified", DumpPath = "/dump", TimeFormat = "yyyy-MM-dd HH:mm:ss";
     private const string SizeTag = "size=", BackupTag = "backup=", TopicsTag = "topics=";
 
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromHours(1);
@@ -77,8 +77,13 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
     }
 
     /// <summary>Makes an unverified snapshot of a stream, which may pause for an hour.</summary>
-    public Task<VolumeStepResult> BackUpAsync(Func<Stream, CancellationToken, Task> write, CancellationToken ct) =>
-        SnapshotAsync(Backup(TimeSpan.FromHours(1), "--stdin", "--stdin-filename", DumpPath[1..]) with { Write = write }, ct);
+    /// <param name="datedAt">The time of its data, to the second; null for the present.</param>
+    public Task<VolumeStepResult> BackUpAsync(Func<Stream, CancellationToken, Task> write, CancellationToken ct, Timestamp? datedAt = null)
+    {
+        string[] date = datedAt is null ? [] : ["--time", datedAt.ToDateTime().ToString(TimeFormat, CultureInfo.InvariantCulture)];
+        ResticCommand command = Backup(TimeSpan.FromHours(1), [.. date, "--stdin", "--stdin-filename", DumpPath[1..]]);
+        return SnapshotAsync(command with { Write = write }, ct);
+    }
 
     /// <summary>Reads a whole snapshot from the storage.</summary>
     public async Task CheckAsync(string id, CancellationToken ct)

@@ -97,6 +97,20 @@ public sealed class An_interruption_at_each_step : StackWithBackups
         Assert.Empty(Problems);
     });
 
+    [Fact]
+    public Task By_a_slow_upload_leaves_the_backup_with_the_time_of_its_data() => TestThread.StartAsync(() =>
+    {
+        DeployShop();
+        VolumeOperation backup = BackUpStack();
+        RunUntil(() => Leader.Get(backup.Id)!.Step == "copying the last changes");
+        DateTimeOffset stopped = Cluster.Now;
+
+        Skip(TimeSpan.FromMinutes(10));
+
+        Assert.Empty(Finish(backup));
+        Assert.InRange(Manifests.Single().CreatedAt.ToDateTimeOffset(), stopped.AddSeconds(-1), stopped);
+    });
+
     protected override void Write()
     {
         foreach (string node in Writers.Select(static task => task.NodeId))

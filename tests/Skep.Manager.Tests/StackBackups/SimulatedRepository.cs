@@ -22,14 +22,14 @@ internal sealed class SimulatedRepository(TimeProvider time)
     /// <param name="disk">Null for a session that only reads the repository.</param>
     public IVolumeSession Open(IVolumeSession? disk) => new Session(this, disk);
 
-    private BackupSnapshot Add(VolumeStep verify, ByteString content)
+    private BackupSnapshot Add(VolumeStep verify, ByteString content, Timestamp? datedAt)
     {
         var snapshot = new BackupSnapshot
         {
             Id = $"{Interlocked.Increment(ref _count):D8}",
             BackupId = verify.BackupId,
             ClusterId = verify.ClusterId,
-            CreatedAt = time.GetUtcNow().ToTimestamp(),
+            CreatedAt = datedAt ?? time.GetUtcNow().ToTimestamp(),
         };
         _verified[snapshot.Id] = (verify.Repository.Location, snapshot, content);
         return snapshot;
@@ -38,6 +38,7 @@ internal sealed class SimulatedRepository(TimeProvider time)
     private sealed class Session(SimulatedRepository repository, IVolumeSession? disk) : IVolumeSession
     {
         private ByteString _copy = ByteString.Empty;
+        private Timestamp? _datedAt;
 
         public async Task<VolumeStepResult> RunAsync(VolumeStep step, DataSource? input, DataSink? output, CancellationToken ct)
         {
@@ -50,10 +51,11 @@ internal sealed class SimulatedRepository(TimeProvider time)
                 case StepAction.Copy:
                     return await disk!.RunAsync(new() { Action = StepAction.Send }, input: null, KeepAsync, ct);
                 case StepAction.BackUp:
+                    _datedAt = step.DatedAt;
                     await (input?.Invoke(KeepAsync, ct) ?? Task.CompletedTask);
                     return new() { Snapshots = { new BackupSnapshot { Id = "unverified" } } };
                 case StepAction.Verify:
-                    return new() { Snapshots = { repository.Add(step, _copy) } };
+                    return new() { Snapshots = { repository.Add(step, _copy, _datedAt) } };
                 case StepAction.Fetch when output is not null:
                     await output(repository.ContentOf(step.Snapshot), ct);
                     return new();

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Certificates;
 using Skep.Manager.Stacks;
@@ -46,6 +47,7 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         var volumes = new VolumeCopies(attempt, _repository, manifest);
         await volumes.CopyAsync(CheckBeforeStop, ct);
         CheckDeployment();
+        DateTimeOffset moment = volumes.StoppedAt ?? parts.Time.GetUtcNow();
 
         // Topics follow the volumes, so that a consumer with its position in a database finds the records that it has yet to read.
         if (streams is not null)
@@ -66,7 +68,7 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
             manifest.ImagesSnapshot = await VerifyAsync(_here, StackRepository.Images, made, ct);
         }
         await attempt.WarnAsync(manifest.Gaps.Count > 0 ? [$"the backup {BackupGaps.LacksInStack([.. manifest.Gaps])}"] : [], ct);
-        string snapshot = await WriteManifestAsync(manifest, ct);
+        string snapshot = await WriteManifestAsync(manifest, moment, ct);
         await PruneAsync(snapshot, ct);
         await attempt.CommitAsync(snapshot, ct);
     }
@@ -222,11 +224,12 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         }
     }
 
-    private async Task<string> WriteManifestAsync(StackBackupManifest manifest, CancellationToken ct)
+    // Users choose a backup by its time, so that is the moment of its data. The upload may have taken hours.
+    private async Task<string> WriteManifestAsync(StackBackupManifest manifest, DateTimeOffset moment, CancellationToken ct)
     {
         attempt.Step = "writing the manifest";
         VolumeStepResult made = await _repository.WriteAsync(
-            StackRepository.Manifests, (output, token) => output.WriteAsync(manifest.ToByteArray(), token).AsTask(), ct);
+            StackRepository.Manifests, (output, token) => output.WriteAsync(manifest.ToByteArray(), token).AsTask(), ct, moment.ToTimestamp());
         return await VerifyAsync(_here, StackRepository.Manifests, made, ct);
     }
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.VolumeOperations;
 using Skep.V1;
@@ -62,8 +63,12 @@ internal sealed class StackRepository(BackupRepository location, string stack, s
         await session.RunAsync(new VolumeStep(await StepAsync(part, StepAction.Prune)) { Expired = { snapshots } }, ct);
 
     /// <summary>Makes an unverified snapshot of a stream.</summary>
-    public async Task<VolumeStepResult> WriteAsync(string part, Func<Stream, CancellationToken, Task> write, CancellationToken ct) =>
-        await session.RunAsync(await StepAsync(part, StepAction.BackUp), SessionStreams.SourceOf(write), output: null, ct);
+    public async Task<VolumeStepResult> WriteAsync(
+        string part, Func<Stream, CancellationToken, Task> write, CancellationToken ct, Timestamp? datedAt = null)
+    {
+        var step = new VolumeStep(await StepAsync(part, StepAction.BackUp)) { DatedAt = datedAt };
+        return await session.RunAsync(step, SessionStreams.SourceOf(write), output: null, ct);
+    }
 
     public async Task ReadAsync(string part, string snapshot, Func<Stream, CancellationToken, Task> read, CancellationToken ct)
     {

@@ -18,6 +18,9 @@ internal sealed class VolumeCopies(OperationAttempt attempt, StackRepository rep
 {
     private readonly List<Copy> _copies = [];
 
+    /// <summary>The moment of the copies; null if there are none.</summary>
+    public DateTimeOffset? StoppedAt { get; private set; }
+
     public static Node NodeOf(IStoreView view, BackedUpVolume volume) => volume.Path.Length == 0
         ? VolumeChecks.NodeOf(view, volume.Name)
         : VolumeChecks.Usable(view, HostBinds.NodeOf(view.ByName<Service>(volume.Services[0])?.Spec) ?? "");
@@ -104,6 +107,7 @@ internal sealed class VolumeCopies(OperationAttempt attempt, StackRepository rep
     private Task FinishAsync(CancellationToken ct)
     {
         attempt.Step = "copying the last changes";
+        StoppedAt = attempt.Time.GetUtcNow();
         var noWriter = new VolumeStep { Action = StepAction.CheckUnused, AllowsReaders = true };
 
         // The nodes do the work.

@@ -13,7 +13,7 @@ internal sealed class DumpSession(TimeProvider time) : IVolumeSession
         switch (step.Action)
         {
             case StepAction.BackUp:
-                return await repository.BackUpAsync(input!.WriteToAsync, ct);
+                return await repository.BackUpAsync(input!.WriteToAsync, ct, step.DatedAt);
             case StepAction.Fetch:
                 var snapshot = new BackupSnapshot { Id = step.Snapshot };
                 await SessionStreams.SourceOf((target, token) => repository.ReadDumpAsync(snapshot, target, token))(output!, ct);

@@ -73,6 +73,7 @@ internal static class RemoveStackCommand
         await output.FlushAsync(ct);
         response.Warnings.ToList().ForEach(warning => s.Around.Warn(OneLine.Of(warning)));
         List<string> left = [.. response.Volumes];
+        bool hasBegunDeleting = false;
         try
         {
             if (timeout is { } limit && services.Count > 0)
@@ -81,6 +82,7 @@ internal static class RemoveStackCommand
             }
             await s.EachAsync(s.Flags.GetValue(WithVolumes) ? response.Volumes : [], async volume =>
             {
+                hasBegunDeleting = true;
                 if (await DeleteVolumeAsync(s, volume, ct))
                 {
                     removal.DeletedVolumes.Add(volume);
@@ -93,8 +95,20 @@ internal static class RemoveStackCommand
         {
             if (string.Join(' ', left) is { Length: > 0 } kept)
             {
-                output.WriteLine(OneLine.Of($"Volumes are kept. To delete them and their data: swarmctl volume rm {kept}"));
+                // A deletion that has failed may have deleted the copies on some nodes.
+                string outcome = hasBegunDeleting
+                    ? "Some volumes were not deleted on all their nodes. To delete the rest"
+                    : "Volumes are kept. To delete them and their data";
+                output.WriteLine(OneLine.Of($"{outcome}: swarmctl volume rm {kept}"));
             }
+        }
+
+        // Only its services say which volumes may be deleted unasked.
+        if (s.Flags.GetValue(WithVolumes) && services.Count == 0 && response.LeftVolumes.Count > 0)
+        {
+            throw new UserException(OneLine.Of(
+                $"stack {name} has no services any more, so its volumes were not deleted. To delete them and their data: swarmctl "
+                + $"volume rm {string.Join(' ', response.LeftVolumes)}"));
         }
     }
 
@@ -145,7 +159,7 @@ internal static class RemoveStackCommand
         json.WriteString("name", removal.Name);
         json.WritePropertyName("removed");
         json.WriteRawValue(JsonText.Of(removal.Response.Removed));
-        WriteList("kept_volumes", removal.Response.Volumes.Except(removal.DeletedVolumes));
+        WriteList("kept_volumes", removal.Response.Volumes.Except(removal.DeletedVolumes).Concat(removal.Response.LeftVolumes));
         WriteList("deleted_volumes", removal.DeletedVolumes);
 
         void WriteList(string name, IEnumerable<string> values)

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Manager.VolumeOperations;
 using Skep.Specs;
 using Skep.V1;
 
@@ -58,6 +59,44 @@ public sealed class Removing_a_stack
 
         Assert.Empty(response.Volumes);
         Assert.StartsWith("volume pgdata stays, because it may hold data of the service shop_prod", Assert.Single(response.Warnings));
+    }
+
+    [Fact]
+    public void Again_names_the_volumes_that_it_has_left()
+    {
+        _cluster.Succeed(Shop.Of(Volumes.StormStack.WithVolume("db", "db:1", replicas: 1, "shop_data-{{.Task.Slot}}")).WithNetwork());
+        Assert.Empty(_cluster.Remove().LeftVolumes);
+
+        RemoveStackResponse whileTasksStop = _cluster.Remove();
+        _cluster.Manager.Run(20);
+
+        Assert.Equal(["shop_data-1"], whileTasksStop.LeftVolumes);
+        Assert.StartsWith("volume shop_data-1 stays", Assert.Single(whileTasksStop.Warnings));
+        Assert.Contains("its volumes remain: shop_data-1", Assert.Throws<RpcException>(() => _cluster.Remove()).Status.Detail);
+    }
+
+    [Fact]
+    public void Names_the_data_from_before_a_restore_without_offering_it_for_deletion()
+    {
+        _cluster.Succeed(Shop.Of(Volumes.StormStack.WithVolume("db", "db:1", replicas: 1, "shop_data")));
+        _cluster.Manager.Write(static tx =>
+            StoredVolumes.Put(tx, new() { Name = "shop_data-replaced-1", Copies = { new StoredVolumeCopy { NodeId = "n1" } } }));
+
+        RemoveStackResponse response = _cluster.Remove();
+
+        Assert.Equal(["shop_data"], response.Volumes);
+        Assert.StartsWith("volume shop_data-replaced-1 stays", Assert.Single(response.Warnings));
+    }
+
+    [Fact]
+    public void Finds_a_drill_that_has_failed()
+    {
+        _cluster.Manager.Write(static tx => IncompleteRestores.Put(tx, new() { Stack = "drill", Source = "shop", Snapshot = "01234567" }));
+
+        _cluster.Remove("drill");
+
+        Assert.Empty(_cluster.Store.Read(static view => StackRestoreProblems.Find(view).ToList()));
+        Assert.Equal(StatusCode.NotFound, Assert.Throws<RpcException>(() => _cluster.Remove("drill")).StatusCode);
     }
 
     [Fact]

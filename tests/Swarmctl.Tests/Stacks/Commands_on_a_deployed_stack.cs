@@ -153,6 +153,30 @@ public sealed class Commands_on_a_deployed_stack : StackTest
     }
 
     [Fact]
+    public async Task Fail_to_delete_the_volumes_of_a_stack_whose_services_are_gone()
+    {
+        Stacks.Removed.Volumes.Clear();
+        Stacks.Removed.LeftVolumes.Add("gone_data");
+
+        CommandResult result = await RunAsync("rm --volumes gone");
+
+        Assert.Equal(255, result.ExitCode);
+        Assert.EndsWith("swarmctl volume rm gone_data\n", result.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Do_not_call_a_volume_kept_whose_deletion_has_failed()
+    {
+        _database.Status.State = TaskState.Shutdown;
+        Manager.Volumes.AreInUse = static () => true;
+
+        Assert.EndsWith(
+            "not deleted on all their nodes. To delete the rest: swarmctl volume rm shop_data\n",
+            (await RunAsync("rm --volumes")).Output,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Name_a_task_that_is_slow_to_stop()
     {
         EachSecond(second => _database.Status.State = second < 20 ? TaskState.Running : TaskState.Shutdown);

@@ -28,9 +28,9 @@ internal static class StackRemoval
         }
         List<IStoreObject> members =
             [.. StoredDeployments.MembersByStack(all)[request.Name].OrderBy(StackObjects.NameOf, StringComparer.Ordinal)];
-        if (members.Count == 0 && deployment is null)
+        if (members.Count == 0 && deployment is null && !store.Read(view => HasFailedRestore(view, request)))
         {
-            throw StacksService.NotFound(request.Name);
+            throw NotFound(request.Name, StackVolumes.Unused(store, request.Name, request.AnyLabel));
         }
         if (deployment is { State: Deployment.Types.State.Running }
             && !StackOwnership.MayInterrupt(deployment, members, request.AnyLabel))
@@ -77,6 +77,7 @@ internal static class StackRemoval
         ];
         List<(string Name, string? OtherUser)> volumes = store.Read(view =>
             StackVolumes.Declared(view, request.Name, services).ConvertAll(name => (name, StackVolumes.OtherUser(view, name, services))));
+        List<string> left = [.. StackVolumes.Unused(store, request.Name, request.AnyLabel).Except(volumes.Select(static v => v.Name))];
         return new()
         {
             Removed =
@@ -95,16 +96,32 @@ internal static class StackRemoval
                 volumes.Where(static v => v.OtherUser is not null).Select(static v =>
                     $"volume {v.Name} stays, because it may hold data of the service {v.OtherUser}; to delete it, run "
                     + $"swarmctl volume rm {v.Name}"),
+                left.Select(static name =>
+                    $"volume {name} stays, because no removed service mounts it; to delete it, run swarmctl volume rm {name}"),
             },
             Volumes = { volumes.Where(static v => v.OtherUser is null).Select(static v => v.Name) },
+            LeftVolumes = { left },
         };
     }
 
+    // A restore creates the stack's objects last, so a drill that has failed has none.
+    private static bool HasFailedRestore(IStoreView view, RemoveStackRequest request) =>
+        SharedKinds.AccessOf(view, request.Name).Covers(request.AnyLabel)
+        && (IncompleteRestores.Find(view, request.Name) is { IsStackRemoved: false } || FailedOperationsOf(view, request.Name).Any());
+
+    private static RpcException NotFound(string stack, List<string> volumes) => volumes.Count == 0
+        ? StacksService.NotFound(stack)
+        : Refusal.NotFound(
+            $"stack {UserText.Short(stack)} not found, but its volumes remain: {UserText.List(volumes)}. Delete them with swarmctl "
+            + "volume rm");
+
+    private static IEnumerable<string> FailedOperationsOf(IStoreLists view, string stack) => StoredOperations.Ended.All(view)
+        .Where(ended => ended.Value.Volumes[0] == VolumeBackups.OfStack(stack) && ended.Value.Error.Length > 0)
+        .Select(static ended => ended.Key);
+
     // A backup that has failed would stay a problem, and nothing could succeed in its place.
-    private static Task ForgetOperationsAsync(ClusterStore store, string stack) => store.BatchAsync(
-        StoredOperations.Ended.All(store.CaptureLists())
-            .Where(ended => ended.Value.Volumes[0] == VolumeBackups.OfStack(stack) && ended.Value.Error.Length > 0),
-        static (tx, ended) => StoredOperations.Ended.Remove(tx, ended.Key));
+    private static Task ForgetOperationsAsync(ClusterStore store, string stack) =>
+        store.BatchAsync(FailedOperationsOf(store.CaptureLists(), stack), StoredOperations.Ended.Remove);
 
     private static int RankOf(IStoreObject stored) => stored switch { Service => 0, Secret => 1, Config => 2, _ => 3 };
 

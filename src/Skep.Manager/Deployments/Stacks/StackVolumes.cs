@@ -34,6 +34,30 @@ internal static class StackVolumes
         return [.. names.Distinct().Order(StringComparer.Ordinal)];
     }
 
+    /// <summary>The volumes of a stack that no service mounts. A role for a label shows only those that the stack may use.</summary>
+    public static List<string> Unused(ClusterStore store, string stack, IReadOnlyCollection<string> anyLabel)
+    {
+        StackAccess access = store.Read(view => SharedKinds.AccessOf(view, stack));
+        if (!access.Covers(anyLabel))
+        {
+            return [];
+        }
+        IStoreLists all = store.CaptureLists();
+        List<string> names = [.. from stored in StoredVolumes.Kind.All(all) where IsOfStack(stored.Value) select stored.Value.Name];
+        VolumeUses? uses = names.Count == 0 ? null : new(all);
+        return [.. names.Where(name => !uses!.ServicesOf(name).Any()).Order(StringComparer.Ordinal)];
+
+        // A stack does not own the volumes of its slots, so only their names and those of their services tell.
+        bool IsOfStack(StoredVolume volume) => access.Owns(volume.Name)
+            || (HasPrefix(volume.Name) && volume.Copies.SelectMany(static copy => copy.Services).All(HasPrefix)
+                && (anyLabel.Count == 0 || access.Entrusts(volume.Name)) && !HasOwner(volume.Name));
+
+        bool HasPrefix(string name) => name.StartsWith($"{stack}_", StringComparison.Ordinal);
+
+        bool HasOwner(string volume) =>
+            store.Read(view => OwnedVolumes.PossibleOwnersOf(volume).Any(name => SharedKinds.AccessOf(view, name).Owns(volume)));
+    }
+
     /// <summary>Where these volumes are. A role for a label shows only those that the stack owns, and its own services.</summary>
     public static List<LocalVolume> Show(ClusterStore store, List<string> volumes, LabelScope scope, StackAccess stack)
     {

@@ -72,6 +72,23 @@ public sealed class Nodes_that_return_together
         Assert.Empty(returning.TakeDue(Now + ReturningNodes.MaxDelay));
     }
 
+    [Fact]
+    public void Stop_waiting_when_the_move_of_a_volume_needs_one_of_them()
+    {
+        var returning = new ReturningNodes([Away("a"), Away("b")]);
+        returning.Delay(Back(Away("a")), areTasksPending: true, Now);
+        var successor = new SwarmTask
+        {
+            NodeId = "a",
+            DesiredState = TaskState.Ready,
+            Annotations = new() { Labels = { ["skep.replaces"] = "predecessor,volume,stop-first" } },
+        };
+
+        returning.Delay(new(StoreChangeKind.Create, successor, null), areTasksPending: true, Now);
+
+        Assert.Single(returning.TakeDue(Now));
+    }
+
     private static Node Away(string id, string why = "cut off") =>
         A.Node(id).With(n => n.Status = new() { State = State.Down, Message = why });
 

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Orchestration;
 using Skep.Store;
 using State = Docker.Swarmkit.V1.NodeStatus.Types.State;
 
@@ -33,6 +34,11 @@ internal sealed class ReturningNodes
     /// <returns>Whether it is delayed; then <see cref="TakeDue"/> returns it later.</returns>
     public bool Delay(StoreChange change, bool areTasksPending, TimeSpan now)
     {
+        // The operation on a volume fails if its successor finds no node, and only one node will do.
+        if (change is { Kind: StoreChangeKind.Create, Object: SwarmTask task } && VolumeHolds.IsSuccessor(task))
+        {
+            _until = now;
+        }
         if (change.Object is not Node node)
         {
             return false;

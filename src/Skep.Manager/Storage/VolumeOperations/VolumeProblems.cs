@@ -23,7 +23,7 @@ internal static class VolumeProblems
         List<BackupSchedule> schedules = BackupSchedules.WithGaps(view);
         return
         [
-            .. OfFaults(view), .. OfLostTasks(view, now), .. OfHolds(view), .. OfBackups(schedules, now),
+            .. OfFaults(view), .. OfMissingIdentities(view), .. OfLostTasks(view, now), .. OfHolds(view), .. OfBackups(schedules, now),
             .. StackRestoreProblems.Find(view), .. OfFailedOperations(view, schedules, now),
         ];
     }
@@ -57,6 +57,20 @@ internal static class VolumeProblems
             $"{effect}, because {found.Fault.Summary}",
             found.Fault.Advice,
             $"{found.Fault.Summary}. {found.Fault.Advice}"));
+
+    // The task runs, but nothing would notice if its data were replaced.
+    private static IEnumerable<Problem> OfMissingIdentities(IStoreView view) =>
+        from stored in StoredVolumes.Kind.All(view)
+        from copy in stored.Value.Copies
+        where copy is { IsPending: true, Released: false }
+        let name = stored.Value.Name
+        where StoredVolumes.Inventories.Find(view, copy.NodeId)?.Volumes.Any(disk => disk.Name == name && disk.IsUnwritable) == true
+        let fix = $"Free disk space on {copy.NodeName}, or see the cause in its log"
+        select new Problem(ProblemKinds.Volume, name, ProblemSeverity.Warning, null, () => Text(
+            name,
+            $"Its data is not checked, because node {copy.NodeName} cannot write its identity",
+            fix,
+            $"node {copy.NodeName} cannot write the identity of volume {name}, so its data is not checked. {fix}"));
 
     // While the node is down it has an incident of its own, and most such volumes are never written.
     private static IEnumerable<Problem> OfLostTasks(IStoreView view, DateTimeOffset now) =>

@@ -19,6 +19,7 @@ public sealed class TaskRequirements
     {
         TaskSpec spec = task.Spec ?? new();
         ServiceId = task.ServiceId;
+        Stack = StackLabels.StackOf(task.ServiceAnnotations);
         if (spec.Resources?.Reservations is { } reserved)
         {
             NanoCpus = Math.Max(0, reserved.NanoCpus);
@@ -64,6 +65,9 @@ public sealed class TaskRequirements
 
     /// <summary>The service, whose tasks are spread; empty for a task without one.</summary>
     public string ServiceId { get; }
+
+    /// <summary>The stack of its service, for advice; null if it has none.</summary>
+    public string? Stack { get; }
 
     /// <summary>The label that its node must understand, or null.</summary>
     public ServiceLabel? Label { get; }

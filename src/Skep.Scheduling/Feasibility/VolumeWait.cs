@@ -40,9 +40,9 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
         string release = isVolume
             ? $"To start with an empty volume on another node: swarmctl volume release {held.Volume}"
             : BindAdvice.Leave(held.BoundBy!);
+        string ofStack = task.Stack is null ? "" : $"If only its stack has backups: swarmctl stack restore {task.Stack} --replace. ";
         string restore = isVolume
-            ? $"If the node is lost, restore a backup: swarmctl volume restore {held.Volume} --replace --node NODE. "
-                + "If only its stack has backups: swarmctl stack restore STACK --replace. "
+            ? $"If the node is lost, restore a backup: swarmctl volume restore {held.Volume} --replace --node NODE. {ofStack}"
             : "";
         string rejoined = isVolume
             ? $"If the machine has rejoined, or another node has the data: swarmctl volume release {held.Volume} --to NODE. "

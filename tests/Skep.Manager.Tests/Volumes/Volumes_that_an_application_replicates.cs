@@ -224,6 +224,17 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
     }
 
     [Fact]
+    public void Are_not_said_to_be_down_while_their_members_run_on_full_disks()
+    {
+        Array.ForEach([1UL, 2UL, 3UL], slot => Report(slot, TaskErrors.CheckFailingOnFullDisk));
+
+        Problem problem = Assert.Single(FindProblems());
+
+        Assert.Equal(ProblemSeverity.Critical, problem.Severity);
+        Assert.StartsWith("It may be down: none of its 3 members is healthy. The disk is full", problem.Describe().Summary);
+    }
+
+    [Fact]
     public void Name_the_full_disk_of_a_member_that_has_exited_until_it_runs_again()
     {
         Report(slot: 1, TaskErrors.Exit(1, TaskErrors.VolumeFull), TaskState.Failed);

@@ -42,9 +42,13 @@ internal static class Redundancy
             if (healthy == 0)
             {
                 string[] steps = [down is null ? text.Fix.TrimEnd('.') : $"Start {NodeNames.Of(down)}", AdviseLogs(service)];
+
+                // A member's check fails while it still has some space, and it serves until that is gone.
+                SwarmTask[] onFullDisks = Array.FindAll(members, static task => TaskErrors.HasFullVolume(task.Status));
+                bool mayServe = FindFailingCheck(onFullDisks, cluster) is not null;
                 return text with
                 {
-                    Summary = $"It is down: none of its {wanted} members is healthy. {text.Summary}",
+                    Summary = $"It {(mayServe ? "may be" : "is")} down: none of its {wanted} members is healthy. {text.Summary}",
                     Fix = string.Join(". ", steps.Distinct()),
                 };
             }

@@ -28,6 +28,8 @@ internal sealed class DataNotes(IStoreView view, Service service)
     /// <summary>The volumes of the image and the directories that pin the service.</summary>
     public IEnumerable<Reason> Pins()
     {
+        // For a task that waits for its data, this advice would start it empty.
+        string advice = view.TasksByService(service.Id).Any(static t => t.IsWanted() && t.Observed() < TaskState.Starting) ? "" : IfCache;
         foreach (KeptVolume kept in ImageVolumes.Of(service.Spec))
         {
             string node = StoredVolumes.Find(view, kept.Name)?.CopyFor(Name)?.NodeName ?? "(none)";
@@ -35,12 +37,12 @@ internal sealed class DataNotes(IStoreView view, Service service)
             {
                 Summary = $"it has written to {UserText.Short(kept.Path)}, a volume of its image, and stays on node {node} with it: "
                     + $"volume {kept.Name}",
-                Mend = IfCache,
+                Mend = advice,
             };
         }
         if (HostBinds.NodeOf(service.Spec) is { } nodeId && view.Get<Node>(nodeId) is { } bound)
         {
-            yield return new() { Summary = $"it stays on node {NodeNames.Of(bound)} with directory {BoundPaths()}", Mend = IfCache };
+            yield return new() { Summary = $"it stays on node {NodeNames.Of(bound)} with directory {BoundPaths()}", Mend = advice };
         }
     }
 

@@ -82,13 +82,21 @@ internal static class VolumeFaults
         bool hasReplica = VolumeReplicas.HasHealthyReplica(view, record.Name);
         string restore = hasReplica
             ? "No backup is needed, because the member copies what it lacks from a healthy one"
-            : AdviseRestore(record, copy);
+            : AdviseRestore(view, record, copy);
         return Describe(record.Name, copy, node, restore) with { HasHealthyReplica = hasReplica };
     }
 
-    private static string AdviseRestore(StoredVolume record, StoredVolumeCopy copy)
+    // The stack whose backups have a volume that has no schedule of its own; null if there is none.
+    private static string? FindBackedUpStack(IStoreView view, string volume) =>
+        StoredVolumes.Schedules.Find(view, StoredVolumes.KeyOf(volume)) is not null ? null : StoredVolumes.Schedules.All(view)
+            .Where(stored => stored.Value.Schedule.Volumes.Contains(volume))
+            .Select(static stored => VolumeBackups.StackOf(stored.Value.Schedule.Volume)).FirstOrDefault();
+
+    private static string AdviseRestore(IStoreView view, StoredVolume record, StoredVolumeCopy copy)
     {
-        string restore = $"To restore a backup: swarmctl volume restore {record.Name} --replace";
+        string restore = FindBackedUpStack(view, record.Name) is { } stack
+            ? $"To restore the whole stack from its backup: swarmctl stack restore {stack} --replace"
+            : $"To restore a backup: swarmctl volume restore {record.Name} --replace";
 
         // A machine that has rejoined has two IDs in the record.
         IEnumerable<StoredVolumeCopy> others = record.Copies.Where(c => c.NodeName != copy.NodeName);

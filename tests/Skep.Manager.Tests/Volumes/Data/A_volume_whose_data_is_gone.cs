@@ -35,6 +35,20 @@ public sealed class A_volume_whose_data_is_gone : CheckedCluster
     }
 
     [Fact]
+    public void Is_to_be_restored_with_its_stack_if_only_that_has_backups()
+    {
+        StoredBackupSchedule ofStack = BackupSchedules.OfStack("shop", new() { Schedule = "@yearly" }, Cluster.Now, out _);
+        ofStack.Schedule.Volumes.Add(Data);
+        Cluster.Write(tx => BackupSchedules.Put(tx, ofStack));
+
+        _ = RebootWithoutDisk("n1");
+        Run(5);
+
+        Reason reason = Assert.Single(Why().Reasons, static r => r.Summary == $"db.1: {Missing}");
+        Assert.Contains("swarmctl stack restore shop --replace", reason.Mend);
+    }
+
+    [Fact]
     public void Is_named_in_the_plan_of_a_stack()
     {
         _ = RebootWithoutDisk("n1");

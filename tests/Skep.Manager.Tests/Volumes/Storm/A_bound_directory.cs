@@ -370,6 +370,7 @@ public sealed class A_bound_directory : AgentCluster
         Run(10);
 
         Assert.Matches($"directory /srv/files is missing on node {home}.*skep.bind-node=any", Assert.Single(Problems));
+        Assert.DoesNotContain("If it is a cache", AdviceFor("uploads"), StringComparison.Ordinal);
         Acknowledged[StormStack.FilesPath] = 0;
         Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = SkepLabels.AnyNode);
         RunUntilWritten(StormStack.FilesPath);

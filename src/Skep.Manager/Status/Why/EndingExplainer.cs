@@ -39,6 +39,9 @@ internal static class EndingExplainer
                 {
                     _ when TaskErrors.NeedsEngineRestart(text) => $"Restart the container engine on {where}.",
                     _ when TaskErrors.IsDiskFull(text) => $"Free disk space on {where}.",
+                    _ when task.Spec?.Container?.Mounts.Any(static mount => mount.Type == Mount.Types.Type.Bind) == true =>
+                        $"If a bound path is missing on {where}, copy or create it there. Otherwise correct the service spec with "
+                        + "swarmctl service update.",
                     _ => "Correct the service spec with swarmctl service update.",
                 },
             },

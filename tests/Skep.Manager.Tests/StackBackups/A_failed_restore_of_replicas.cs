@@ -1,3 +1,4 @@
+using Skep.Api;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.Tests.Volumes;
 using Skep.Manager.VolumeOperations;
@@ -63,6 +64,10 @@ public sealed class A_failed_restore_of_replicas : StackWithBackups
 
     private void DeployAndBackUp()
     {
+        foreach (string node in Nodes)
+        {
+            Cluster.Change(node, static n => n.Description.Engine.Labels[LabelLevel.EngineLabel] = $"{SkepLabels.Level}");
+        }
         StackService members = StormStack.WithVolume("db", "db:1", replicas: 3).With(static spec =>
         {
             spec.Annotations.Labels[SkepLabels.Replicated.Name] = "true";

@@ -65,13 +65,17 @@ public sealed class Removing_a_stack
     public void Again_names_the_volumes_that_it_has_left()
     {
         _cluster.Succeed(Shop.Of(Volumes.StormStack.WithVolume("db", "db:1", replicas: 1, "shop_data-{{.Task.Slot}}")).WithNetwork());
+        string network = NetworkId;
+        _cluster.Manager.Create(spec => spec.Task.Networks.Add(new NetworkAttachmentConfig { Target = network }), "client");
         Assert.Empty(_cluster.Remove().LeftVolumes);
 
-        RemoveStackResponse whileTasksStop = _cluster.Remove();
-        _cluster.Manager.Run(20);
+        RemoveStackResponse withNetwork = _cluster.Remove();
 
-        Assert.Equal(["shop_data-1"], whileTasksStop.LeftVolumes);
-        Assert.StartsWith("volume shop_data-1 stays", Assert.Single(whileTasksStop.Warnings));
+        Assert.Equal(["shop_data-1"], withNetwork.LeftVolumes);
+        Assert.StartsWith("volume shop_data-1 stays", withNetwork.Warnings[^1]);
+        _cluster.Manager.Remove("client");
+        _cluster.Manager.Run(20);
+        _cluster.Remove();
         Assert.Contains("its volumes remain: shop_data-1", Assert.Throws<RpcException>(() => _cluster.Remove()).Status.Detail);
     }
 

@@ -228,9 +228,10 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
     private async Task<string> WriteManifestAsync(StackBackupManifest manifest, DateTimeOffset moment, CancellationToken ct)
     {
         attempt.Step = "writing the manifest";
-        VolumeStepResult made = await _repository.WriteAsync(
-            StackRepository.Manifests, (output, token) => output.WriteAsync(manifest.ToByteArray(), token).AsTask(), ct, moment.ToTimestamp());
+        VolumeStepResult made = await _repository.WriteAsync(StackRepository.Manifests, WriteAsync, ct, moment.ToTimestamp());
         return await VerifyAsync(_here, StackRepository.Manifests, made, ct);
+
+        Task WriteAsync(Stream output, CancellationToken token) => output.WriteAsync(manifest.ToByteArray(), token).AsTask();
     }
 
     // Manifests go first, so that no listed backup lacks a part. A repository that is never pruned fills its storage, so that is a failure.

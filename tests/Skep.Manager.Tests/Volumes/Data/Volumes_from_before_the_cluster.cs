@@ -61,7 +61,8 @@ public sealed class Volumes_from_before_the_cluster : CheckedCluster
         Disks.Data[("n3", Data)] = Written[Data] = 7;
         SilentNodes.Add("n3");
 
-        Assert.StartsWith("cannot tell whether volume data has data on n3", Assert.Single(StartDeployment(Database("db")).Plan.AllErrors()));
+        Assert.StartsWith(
+            "cannot tell whether volume data has data on n3", Assert.Single(StartDeployment(Database("db")).Plan.AllErrors()));
 
         SilentNodes.Clear();
         Deploy(Database("db"));

@@ -2,7 +2,6 @@ using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Pins;
-using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Store;

@@ -1,8 +1,10 @@
 using Skep.Kafka;
 using Skep.Streams.Brokers;
+using Skep.Streams.Metadata;
 using Skep.Streams.Sending;
 using Skep.Streams.Storage;
 using Skep.Streams.Tests.Brokers;
+using Skep.V1;
 
 namespace Skep.Streams.Tests.Cluster;
 
@@ -65,7 +67,7 @@ internal sealed class KeyedPartition
         Finish();
     }
 
-    /// <summary>Writes a record in a transaction that stays open, and others after it.</summary>
+    /// <summary>Writes a record in a transaction that the coordinator does not know, and others after it.</summary>
     public void BeginTransactionToAbort()
     {
         PlanBatch(_producers[1], [(0, -1)], isCommitted: false);
@@ -161,10 +163,28 @@ internal sealed class KeyedPartition
 
         if (producer.IsTransactional)
         {
-            var marker = new TransactionMarker(producer.Id, 0, commits, 1, Number: _values);
-            producer.Requests.Enqueue(
-                new Request((r, result) => r.AppendMarker(marker, TimeSpan.MaxValue, result), _ => _markers.Add(marker)));
+            Register(producer);
+            PlanMarker(producer, commits);
         }
+    }
+
+    // The model writes its own markers, so that it can delay and repeat them. The coordinator gets one endless transaction per producer,
+    // because a leader aborts those that the coordinator does not know, once they have been open for some seconds.
+    private void Register(Producer producer)
+    {
+        string id = $"producer {producer.Id}";
+        if (_cluster.Managers.Leader.Service.Transactions.Table.Find(id) is null)
+        {
+            var partition = new PartitionKey { Topic = Wire.Bytes(Partition.Id.Topic), Index = Partition.Id.Index };
+            _cluster.Managers.Commit(new() { Id = id, Init = new() { UnusedProducerId = producer.Id, TimeoutMs = int.MaxValue } });
+            _cluster.Managers.Commit(new() { Id = id, Producer = new() { Id = producer.Id }, Add = new() { Partitions = { partition } } });
+        }
+    }
+
+    private void PlanMarker(Producer producer, bool commits)
+    {
+        var marker = new TransactionMarker(producer.Id, 0, commits, 1, Number: _values);
+        producer.Requests.Enqueue(new Request((r, result) => r.AppendMarker(marker, TimeSpan.MaxValue, result), _ => _markers.Add(marker)));
     }
 
     private void PlanBatch(Producer producer, (int Key, int? Value)[] records, bool isCommitted)

@@ -58,6 +58,14 @@ internal sealed class SimulatedManagers
         _scheduler.After(TimeSpan.Zero, leader.Process, () => _ = leader.Service.ProposeAsync(command, default));
     }
 
+    /// <summary>Commits a command of the transaction coordinator at once, whatever faults there are.</summary>
+    public void Commit(TransactionCommand command)
+    {
+        command.TimeMs = Leader.Service.Transactions.NowMs;
+        _coordinatorLog.Add(new GroupCommand { Transaction = command }.ToByteArray());
+        Leader.Process.Run(Leader.CatchUp);
+    }
+
     /// <summary>A broker's channel to a manager, which forwards to the leader unless it is frozen.</summary>
     public CallInvoker Connect(SimulatedProcess broker, int manager) =>
         new Invoker(this, broker, _managers[manager % Count].Process.Runs ? Leader : _managers[manager % Count]);

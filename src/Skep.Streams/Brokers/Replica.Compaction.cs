@@ -18,7 +18,7 @@ internal sealed partial class Replica
     // The leader that this log has been copied from since it was empty.
     private (int LeaderEpoch, long PurgedBefore)? _copiedFrom;
 
-    // Whether another replica's repair waits for this one's next round.
+    // Whether another replica's repair waits until this one is compacted.
     private bool _delaysRepair;
 
     public bool IsCompacted => Settings.Log.Compaction is not null;
@@ -51,19 +51,14 @@ internal sealed partial class Replica
             }
 
             long purgeable = Math.Min(_purgeableBefore, progress.ExpiredBefore);
-            settings = isRetry || _delaysRepair ? settings with { MinDirtyRatio = 0 } : settings;
-            if (_delaysRepair && _log.End.Segment < progress.PurgedBefore)
-            {
-                // The last segment has tombstones that the others have removed, so it must be closed.
-                settings = settings with { MaxLagMs = 0 };
-            }
-
-            if (_log.PrepareCompaction(settings, purgeable) is not { } limit)
+            settings = isRetry ? settings with { MinDirtyRatio = 0 } : settings;
+            _delaysRepair &= MayHaveDeletedKeys(Start);
+            long? due = _delaysRepair ? _log.PrepareOverdueCompaction() : _log.PrepareCompaction(settings, purgeable);
+            if (due is not { } limit)
             {
                 return null;
             }
 
-            _delaysRepair = false;
             _compactsBefore = Math.Max(_compactsBefore, limit);
             return new CompactionRound(_log, limit, purgeable);
         }

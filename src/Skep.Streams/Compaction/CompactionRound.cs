@@ -7,7 +7,7 @@ namespace Skep.Streams.Compaction;
 /// One pass over a log. It maps the keys of the dirty records until the map is full, and then rewrites the log from its start up to there.
 /// It is created under the log's lock and runs without it. If the log is truncated or repaired meanwhile, it ends early.
 /// </summary>
-/// <param name="limit">The end of the last segment that may be rewritten.</param>
+/// <param name="limit">Where compaction ends. Its segment may be rewritten whole, and keeps the later records.</param>
 /// <param name="purgeableBefore">Tombstones and markers below this offset are removed. The log is clean up to there.</param>
 internal sealed class CompactionRound(PartitionLog log, long limit, long purgeableBefore)
 {

@@ -54,16 +54,36 @@ internal sealed partial class PartitionLog
             return null;
         }
 
-        long limit = EndOf(count - 1), ready = _checkpointed.Truncations == Truncations ? _checkpointed.Offset : 0;
-        if (ready >= limit || ready > Math.Max(Start, Compaction.CleanBefore))
+        return PrepareRewrite(EndOf(count - 1));
+    }
+
+    /// <summary>
+    /// Prepares a round over the offsets from which other replicas have removed tombstones. They have compacted these, so the round waits
+    /// neither for the topic's settings nor for later records in the same segment.
+    /// </summary>
+    /// <returns>As <see cref="PrepareCompaction"/>.</returns>
+    public long? PrepareOverdueCompaction()
+    {
+        long limit = Compaction.PurgedBefore;
+        if (IsBusy || AwaitsRepair || _awaitsCheckpoint || limit <= Math.Max(Start, Compaction.CleanBefore) || limit > StableOffset)
         {
-            return Math.Min(ready, limit);
+            return null;
         }
 
-        int truncations = Truncations;
-        _awaitsCheckpoint = true;
-        AfterCheckpoint(() => (_checkpointed, _awaitsCheckpoint) = ((limit, truncations), false));
-        return null;
+        int last = SegmentAt(limit - 1);
+        if (last == _segments.Count - 1 && _segments[last] is { IsClosed: false } active)
+        {
+            Roll(active);
+            active.IsClosed = true;
+        }
+
+        if (EndOf(last) > Committed || EndOf(last) > Synced.Offset)
+        {
+            return null;
+        }
+
+        long? rewritable = PrepareRewrite(EndOf(last));
+        return rewritable > limit ? limit : rewritable;
     }
 
     /// <summary>The next segments to rewrite, of those that have offsets in a range; null if there are none.</summary>
@@ -125,6 +145,21 @@ internal sealed partial class PartitionLog
     {
         (Compaction.CleanBefore, Compaction.FirstTombstone) = (cleanBefore, firstTombstone);
         AfterCheckpoint(() => Compaction.NoteStored(cleanBefore, NowMs));
+    }
+
+    // Returns how far the segments before an offset may be rewritten now; null if that takes a checkpoint first.
+    private long? PrepareRewrite(long limit)
+    {
+        long ready = _checkpointed.Truncations == Truncations ? _checkpointed.Offset : 0;
+        if (ready >= limit || ready > Math.Max(Start, Compaction.CleanBefore))
+        {
+            return Math.Min(ready, limit);
+        }
+
+        int truncations = Truncations;
+        _awaitsCheckpoint = true;
+        AfterCheckpoint(() => (_checkpointed, _awaitsCheckpoint) = ((limit, truncations), false));
+        return null;
     }
 
     private void AfterCheckpoint(Action action) => _journal!.AfterCheckpoint(() =>

@@ -98,10 +98,14 @@ public sealed class Compacted_partitions
         cluster.Heal();
         cluster.Scheduler.Run(10);
 
-        cluster[1].Disk.Files.Spoil(
-            cluster[1].Segments()[0], static bytes => [.. new byte[bytes.Length / 2], .. bytes[(bytes.Length / 2)..]]);
-        cluster.Until("it is found", () => cluster[1].Broker!.Faults.Total(Kind.CorruptRecords) > 0, seconds: 60);
-        cluster.Scheduler.Run(5);
+        // The repair waits neither for the lag nor for the transaction, which a leader with corrupt records may be unable to end.
+        keyed.DuringATransaction(() =>
+        {
+            cluster[1].Disk.Files.Spoil(
+                cluster[1].Segments()[0], static bytes => [.. new byte[bytes.Length / 2], .. bytes[(bytes.Length / 2)..]]);
+            cluster.Until("it is found", () => cluster[1].Broker!.Faults.Total(Kind.CorruptRecords) > 0, seconds: 60);
+            cluster.Until("it is repaired", () => keyed.LogAt(1).Missing.Count == 0, seconds: 60);
+        });
         Set(cluster, keyed, "min.compaction.lag.ms", "0");
 
         keyed.CheckAllReplicas();

@@ -76,6 +76,19 @@ internal sealed class KeyedPartition
         Finish();
     }
 
+    /// <summary>Keeps a transaction open during an action, and then aborts it.</summary>
+    public void DuringATransaction(Action action)
+    {
+        Producer producer = _producers[1];
+        Register(producer);
+        _values++;
+        PlanBatch(producer, [(0, -_values)], isCommitted: false);
+        Finish();
+        action();
+        PlanMarker(producer, commits: false);
+        Finish();
+    }
+
     public void DeleteAllKeys()
     {
         PlanBatch(_producers[0], [.. Latest.Select(static r => (r.Key, (int?)null))], isCommitted: true);

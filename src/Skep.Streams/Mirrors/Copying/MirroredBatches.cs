@@ -18,9 +18,13 @@ internal static class MirroredBatches
     /// <summary>The source's leader epoch of a batch in the copy; -1 if unknown.</summary>
     public static int SourceEpochOf(in RecordBatch copied) => copied.BaseSequence;
 
-    /// <summary>Whether a mirror cannot have written a batch: it has a producer, or has records without a source's epoch.</summary>
-    public static bool IsFromClient(in RecordBatch batch) =>
-        batch is { ProducerId: not -1 } or { ProducerEpoch: not -1 } or { Count: > 0, BaseSequence: < 0 };
+    /// <summary>Whether a mirror cannot have written a batch: it has a producer, or has records without the source's epoch.</summary>
+    /// <param name="sourceHasEpochs">Not every implementation of Kafka's protocol has leader epochs.</param>
+    public static bool IsFromClient(in RecordBatch batch, bool sourceHasEpochs)
+    {
+        bool hasProducer = batch.ProducerId != -1 || batch.ProducerEpoch != -1;
+        return hasProducer || (sourceHasEpochs && batch.Count > 0 && SourceEpochOf(batch) < 0);
+    }
 
     /// <summary>Writes the batches that follow the end of a copy.</summary>
     /// <returns>The offset after the last one, and its leader epoch in the source; null if there is none.</returns>

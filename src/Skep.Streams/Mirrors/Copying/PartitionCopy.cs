@@ -143,7 +143,7 @@ internal sealed class PartitionCopy(CopyAssignment assignment, LocalBroker broke
 
             RecordBatch.TryRead(last.Buffer.AsSpan(0, last.Length), out RecordBatch batch);
             LastEpoch = MirroredBatches.SourceEpochOf(batch);
-            bool isFromClient = MirroredBatches.IsFromClient(batch);
+            bool isFromClient = MirroredBatches.IsFromClient(batch, sourceHasEpochs: assignment.SourceEpoch >= 0);
             ArrayPool<byte>.Shared.Return(last.Buffer);
             if (isFromClient)
             {

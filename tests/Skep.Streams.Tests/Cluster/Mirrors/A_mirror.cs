@@ -113,6 +113,20 @@ public sealed class A_mirror
     });
 
     [Fact]
+    public void Resumes_its_copy_of_a_source_without_leader_epochs() => Run(static m =>
+    {
+        m.Orders.OmitEpochs();
+        m.CopyTen();
+
+        m.Cluster[m.Copy.Partitions[0].Leader].Kill();
+        m.Cluster.Heal();
+        m.Orders.Write(5);
+
+        m.CatchUp();
+        Assert.Equal(m.Orders.Committed(0), m.Read());
+    });
+
+    [Fact]
     public void Is_promoted_only_when_the_source_is_unused_and_copied() => Run(static m =>
     {
         m.CopyTen();

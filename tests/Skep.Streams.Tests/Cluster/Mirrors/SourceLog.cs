@@ -52,6 +52,9 @@ internal sealed class SourceLog
         }
     }
 
+    /// <summary>From now on it has no leader epochs, like some other implementations of Kafka's protocol.</summary>
+    public void OmitEpochs() => _epochs.Add((-1, End));
+
     public void Elect(int leader)
     {
         Leader = leader;

@@ -140,6 +140,11 @@ public sealed partial class Permissions_of_users : IAsyncLifetime
     [InlineData("administrator+shell", "operator+shell", "TaskConnections/Exec", "{'request': {'exec': {'user': 'root'}}}")]
     [InlineData("operator", AllOfA, "Control/UpdateNode", "{'node_id': 'n', 'node_version': {'index': 1}, 'spec': {'availability': 2}}")]
     [InlineData("administrator", "operator", "Control/UpdateNode", "{'node_id':'n','node_version':{'index':1},'spec':{'desired_role':1}}")]
+    [InlineData(
+        "administrator",
+        "operator",
+        "Control/UpdateNode",
+        "{'node_id': 'n', 'node_version': {'index': 1}, 'spec': {'annotations': {'labels': {'skep.streams.allowed': 'true'}}}}")]
     [InlineData("administrator", "operator", "Control/UpdateService", "{'service_id': 'a', 'service_version': {'index':1}, 'rollback': 1}")]
     [InlineData("administrator", "operator", "Control/CreateNetwork", "{'spec': {'driver_config': {'name': 'macvlan'}}}")]
     [InlineData("administrator", "operator", "Control/ListClusters", "{}")]

@@ -165,6 +165,52 @@ public sealed class A_restic_repository : Scratch
     }
 
     [Fact]
+    public async Task Keeps_no_lock_of_a_backup_that_was_canceled_or_whose_source_failed()
+    {
+        await Repository().OpenAsync(default);
+        using var leadership = new CancellationTokenSource();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => BackUpAsync(LoseLeadershipAsync, leadership.Token));
+        await FailsAsync("pg_dump failed", BackUpAsync(static () => throw new IOException("pg_dump failed"), default));
+
+        Assert.Empty(Directory.GetFiles($"{Root}/repository/locks"));
+        Assert.Empty(Directory.GetFiles($"{Root}/repository/snapshots"));
+
+        async Task LoseLeadershipAsync()
+        {
+            await leadership.CancelAsync();
+            leadership.Token.ThrowIfCancellationRequested();
+        }
+
+        // It writes more than a pipe holds, so restic has its lock by then.
+        Task BackUpAsync(Func<Task> interrupt, CancellationToken ct) => Repository().BackUpAsync(
+            async (input, token) =>
+            {
+                await input.WriteAsync(new byte[2 << 20], token);
+                await interrupt();
+            },
+            ct);
+    }
+
+    [Fact]
+    public async Task Is_verified_although_a_lock_has_become_stale_since_it_was_opened()
+    {
+        await Repository().OpenAsync(default);
+        string id = (await DumpAsync(1)).Snapshots[0].Id;
+        Shell(Root, """
+            mkfifo input
+            RESTIC_PASSWORD='correct horse' restic backup --repo repository --no-cache --quiet --stdin <input &
+            exec 3>input
+            head -c 2097152 /dev/zero >&3
+            kill -9 $!
+            wait $! || true
+            """);
+        Assert.Single(Directory.GetFiles($"{Root}/repository/locks"));
+
+        await Repository().VerifyAsync(id, default).WaitAsync(TimeSpan.FromMinutes(5));
+    }
+
+    [Fact]
     public async Task Is_not_created_again_after_it_has_vanished_with_its_snapshots()
     {
         await FailsAsync("has vanished", Repository().OpenAsync(default, mustExist: true));

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Skep.Api;
+using Skep.Linux;
 using Skep.V1;
 
 namespace Skep.Storage.Restic;
@@ -9,10 +10,12 @@ namespace Skep.Storage.Restic;
 /// <summary>One run of restic. Secrets reach it through its environment, never its arguments.</summary>
 internal sealed partial record ResticCommand(BackupRepository Repository, string[] Arguments, TimeSpan Timeout, TimeProvider Time)
 {
-    private const int MaxErrorLines = 3, MaxErrorChars = 300;
+    private const int MaxErrorLines = 3, MaxErrorChars = 300, InterruptSignal = 2;
 
     // Only restic 0.17 and later have an exit code for this.
     private const string LockHolder = "repository is already locked";
+
+    private static readonly TimeSpan TimeToUnlock = TimeSpan.FromSeconds(5);
 
     private static readonly string[] Inherited =
         ["PATH", "TMPDIR", "SSL_CERT_FILE", "SSL_CERT_DIR", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"];
@@ -22,7 +25,7 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
     /// <summary>How long restic may use no CPU time at all. It finds a run that hangs, although it reports no progress.</summary>
     public TimeSpan? IdleTimeout { get; init; }
 
-    /// <summary>Writes the input. If that fails, restic is killed before it sees the end of its input.</summary>
+    /// <summary>Writes the input. If that fails, restic is stopped before it sees the end of its input.</summary>
     public Func<Stream, CancellationToken, Task> Write { get; init; } = static (_, _) => Task.CompletedTask;
 
     /// <summary>Reads the output to its end. It restarts the timeout by calling the action.</summary>
@@ -34,12 +37,14 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
         using Process process = Start();
         using var timeout = new CancellationTokenSource(Timeout, Time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
-        using CancellationTokenRegistration killing = ending.Token.Register(process.Kill);
+        using var killing = new CancellationTokenSource(System.Threading.Timeout.InfiniteTimeSpan, Time);
+        using CancellationTokenRegistration kill = killing.Token.Register(process.Kill);
+        using CancellationTokenRegistration stop = ending.Token.Register(Stop);
         Task<string> errors = LastLinesAsync(process.StandardError);
         Exception? ownFailure = null;
         var streams = Task.WhenAll(
-            KillOnFailureAsync(() => Read(process.StandardOutput, () => timeout.CancelAfter(Timeout))),
-            KillOnFailureAsync(async () =>
+            StopOnFailureAsync(() => Read(process.StandardOutput, () => timeout.CancelAfter(Timeout))),
+            StopOnFailureAsync(async () =>
             {
                 await Write(process.StandardInput.BaseStream, ending.Token);
                 process.StandardInput.Close();
@@ -81,7 +86,7 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
                 };
         }
 
-        async Task KillOnFailureAsync(Func<Task> use)
+        async Task StopOnFailureAsync(Func<Task> use)
         {
             try
             {
@@ -90,7 +95,17 @@ internal sealed partial record ResticCommand(BackupRepository Repository, string
             catch (Exception e)
             {
                 ownFailure ??= e;
-                process.Kill();
+                await ending.CancelAsync();
+            }
+        }
+
+        // On SIGINT restic removes its lock. One that it left would block other nodes for half an hour.
+        void Stop()
+        {
+            if (!process.HasExited)
+            {
+                _ = Libc.Kill(process.Id, InterruptSignal);
+                killing.CancelAfter(TimeToUnlock);
             }
         }
     }

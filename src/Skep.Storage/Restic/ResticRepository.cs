@@ -22,8 +22,10 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromHours(1);
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan MaxLockInterval = TimeSpan.FromSeconds(30);
+
+    // The lock of a lost machine becomes stale after 30 minutes.
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(35);
 
     // For the commands that report no progress.
     private static readonly TimeSpan LongTimeout = TimeSpan.FromHours(24);
@@ -41,7 +43,7 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
         }
         try
         {
-            await Command(OpenTimeout, "unlock", "--no-cache").RunAsync(ct);
+            await RemoveStaleLocksAsync(ct);
         }
         catch (ResticException e) when (e.Message.Contains("not exist", StringComparison.Ordinal)
             || e.Message.Contains("no such file", StringComparison.Ordinal))
@@ -262,9 +264,12 @@ public sealed class ResticRepository(BackupRepository repository, string cluster
             catch (ResticException e) when (e.IsLocked && time.GetElapsedTime(started) < LockTimeout)
             {
                 await Task.Delay(Backoff.After(failures, TimeSpan.FromSeconds(1), MaxLockInterval), time, ct);
+                await RemoveStaleLocksAsync(ct);
             }
         }
     }
+
+    private Task RemoveStaleLocksAsync(CancellationToken ct) => Command(OpenTimeout, "unlock", "--no-cache").RunAsync(ct);
 
     private ResticCommand Command(TimeSpan timeout, params string[] arguments) => new(repository, arguments, timeout, time);
 

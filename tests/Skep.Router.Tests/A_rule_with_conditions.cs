@@ -44,6 +44,16 @@ public sealed class A_rule_with_conditions
     }
 
     [Fact]
+    public async Task That_is_too_expensive_for_a_request_refuses_it_instead_of_leaving_it_to_another_route()
+    {
+        HttpRoute[] expensive = [.. Labels.Routes($"routers.r.rule=Host(`{Site}`) && PathRegexp(`[ab]*a[ab]{{2000}}c`)")];
+        await using RouterFixture router = await RouterFixture.WithTaskAsync([RouteOf(), .. expensive]);
+
+        Assert.Equal(400, (await router.GetAsync($"/{new string('a', 4000)}")).Status);
+        Assert.Equal(200, (await router.GetAsync("/a")).Status);
+    }
+
+    [Fact]
     public async Task That_this_router_does_not_know_blocks_its_path()
     {
         HttpRoute later = RouteOf(Site, "/admin");

@@ -129,6 +129,15 @@ public sealed class MiddlewareTests
         Assert.Equal((location is null ? 200 : 302, location), (response.Status, response["Location"]));
     }
 
+    [Fact]
+    public async Task A_request_that_is_too_long_for_a_regular_expression_is_refused()
+    {
+        HttpMiddleware redirect = new() { RedirectRegex = new() { Regex = "[ab]*a[ab]{2000}c", Replacement = "/" } };
+        await using RouterFixture router = await RouterFixture.WithTaskAsync(RouteOf(Site, "/", redirect));
+
+        Assert.Equal(400, (await router.GetAsync($"/{new string('a', 4000)}")).Status);
+    }
+
     [Theory]
     [InlineData("/api/a%2Fb?c", "/a%2Fb?c", "/api")]
     [InlineData("/%61pi", "/", "/api")]

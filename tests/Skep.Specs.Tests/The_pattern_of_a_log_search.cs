@@ -61,6 +61,9 @@ public sealed class The_pattern_of_a_log_search
     [InlineData("a(?i)b", "inline option")]
     [InlineData("[[:digit:]]+", "nested class")]
     [InlineData("((){1000}){1000}", "more than 10000 elements")]
+    [InlineData("((((((((((((((((ab){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}", "more than 10000 elements")]
+    [InlineData("a{99999999999}", "more than 10000 elements")]
+    [InlineData("a{3,2}", "the smaller number first")]
     public void Is_refused_with_the_reason(string pattern, string reason) =>
         Assert.Contains(reason, Assert.Throws<FormatException>(() => new LogFilter(new() { Pattern = pattern })).Message);
 
@@ -71,7 +74,7 @@ public sealed class The_pattern_of_a_log_search
     private static byte[] Base64(int length) =>
         Encoding.ASCII.GetBytes(new Random(1).GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/", length));
 
-    private static string PatternFrom(Random random, int depth)
+    internal static string PatternFrom(Random random, int depth)
     {
         string Pick(string[] choices) => choices[random.Next(choices.Length)];
         string Item() => random.Next(8) switch

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.WebUtilities;
 using Skep.Router.Requests;
+using Skep.Specs.Patterns;
 using Skep.V1;
 using Kind = Skep.V1.RouteCondition.Types.Kind;
 
@@ -29,14 +30,14 @@ internal static class Conditions
             Kind.Any => (exchange, path, isLenient) => Any(parts, expected: true, exchange, path, isLenient),
             Kind.Not => (exchange, path, isLenient) => !Any(parts, expected: true, exchange, path, isLenient),
             Kind.Host => (exchange, _, _) => IsHost(exchange.Host.Name, value),
-            Kind.HostRegex => OfHost(LinearRegex.Compile(value, RegexOptions.IgnoreCase)),
+            Kind.HostRegex => OfHost(SharedPatterns.Compile(value, RegexOptions.IgnoreCase)),
             Kind.Path or Kind.PathPrefix => OfPath(RequestTarget.DecodeConfigured(value), isExact: spec.Kind == Kind.Path),
-            Kind.PathRegex => OfPath(LinearRegex.Compile(value), LinearRegex.Compile(value, Tolerant)),
+            Kind.PathRegex => OfPath(SharedPatterns.Compile(value), SharedPatterns.Compile(value, Tolerant)),
             Kind.Method => (exchange, _, _) => string.Equals(exchange.Http.Request.Method, value, StringComparison.OrdinalIgnoreCase),
             Kind.Header => (exchange, _, _) => exchange.Http.Request.Headers[name].Contains(value),
-            Kind.HeaderRegex => OfHeader(name, LinearRegex.Compile(value)),
+            Kind.HeaderRegex => OfHeader(name, SharedPatterns.Compile(value)),
             Kind.Query => OfQuery(name, given => given == value),
-            Kind.QueryRegex => OfQuery(name, LinearRegex.Compile(value).IsMatch),
+            Kind.QueryRegex => OfQuery(name, SharedPatterns.Compile(value)),
             Kind.ClientIp => OfClient(Networks.Parse([value])),
             _ => throw new FormatException("this router does not know a part of its rule; upgrade swarmd on this node"),
         };
@@ -58,17 +59,19 @@ internal static class Conditions
         ? host.IndexOf('.') is > 0 and int dot && host[dot..].Equals(pattern.AsSpan(1), StringComparison.OrdinalIgnoreCase)
         : host.Equals(pattern, StringComparison.OrdinalIgnoreCase);
 
-    private static Condition OfHost(Regex pattern) => (exchange, _, _) => pattern.IsMatch(exchange.Host.Name);
+    private static Condition OfHost(RoutePattern pattern) => (exchange, _, _) => pattern.IsMatch(exchange.Host.Name);
 
     private static Condition OfPath(string wanted, bool isExact) => (_, path, isLenient) =>
         path.StartsWith(wanted, isLenient ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal)
         && (!isExact || path.Length == wanted.Length || (isLenient && path.AsSpan(wanted.Length) is "/"));
 
-    private static Condition OfPath(Regex strict, Regex lenient) => (_, path, isLenient) =>
+    private static Condition OfPath(RoutePattern strict, RoutePattern lenient) => (_, path, isLenient) =>
         strict.IsMatch(path) || (isLenient && (lenient.IsMatch(path) || (path is [_, .., '/'] && lenient.IsMatch(path.AsSpan(..^1)))));
 
-    private static Condition OfHeader(string name, Regex pattern) =>
+    private static Condition OfHeader(string name, RoutePattern pattern) =>
         (exchange, _, _) => exchange.Http.Request.Headers[name].Any(value => pattern.IsMatch(value ?? ""));
+
+    private static Condition OfQuery(string name, RoutePattern pattern) => OfQuery(name, given => pattern.IsMatch(given));
 
     // Some servers ignore the capitalization of names, and some read a semicolon as a separator.
     private static Condition OfQuery(string name, Func<string, bool> isWanted) => (exchange, _, isLenient) =>

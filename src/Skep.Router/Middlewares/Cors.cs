@@ -1,6 +1,6 @@
-using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using Skep.Router.Requests;
+using Skep.Specs.Patterns;
 using Skep.V1;
 
 namespace Skep.Router.Middlewares;
@@ -8,7 +8,7 @@ namespace Skep.Router.Middlewares;
 /// <summary>Responds to preflight requests, and adds the CORS headers to other responses, as Traefik's <c>headers</c> does.</summary>
 internal sealed class Cors(HttpMiddleware.Types.Cors spec) : IMiddleware
 {
-    private readonly Regex[] _patterns = [.. spec.OriginRegexes.Select(static pattern => LinearRegex.Compile(pattern))];
+    private readonly RoutePattern[] _patterns = [.. spec.OriginRegexes.Select(static pattern => SharedPatterns.Compile(pattern))];
     private readonly HeaderEdit[] _preflight = Edits(spec.Preflight), _response = Edits(spec.Response);
 
     public ValueTask RunAsync(Exchange exchange)

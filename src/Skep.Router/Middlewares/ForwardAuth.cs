@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using Skep.Router.Monitoring;
 using Skep.Router.Requests;
+using Skep.Specs.Patterns;
 using Skep.V1;
 
 namespace Skep.Router.Middlewares;
@@ -17,8 +18,8 @@ internal sealed class ForwardAuth(HttpMiddleware.Types.ForwardAuth spec, AuthSer
     private static readonly TimeSpan FailureLifetime = TimeSpan.FromSeconds(20);
 
     private readonly string[] _identity = [.. spec.ResponseHeaders.Select(HeaderText.ConfiguredName).Where(n => !HeaderText.IsFraming(n))];
-    private readonly Regex? _identityPattern =
-        spec.ResponseHeadersRegex.Length == 0 ? null : LinearRegex.Compile(spec.ResponseHeadersRegex, RegexOptions.IgnoreCase);
+    private readonly RoutePattern? _identityPattern =
+        spec.ResponseHeadersRegex.Length == 0 ? null : SharedPatterns.Compile(spec.ResponseHeadersRegex, RegexOptions.IgnoreCase);
     private long _failedAt;
     private string? _failure;
 

@@ -1,6 +1,6 @@
-using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using Skep.Router.Requests;
+using Skep.Specs.Patterns;
 using Skep.V1;
 
 namespace Skep.Router.Middlewares;
@@ -8,7 +8,7 @@ namespace Skep.Router.Middlewares;
 /// <summary>Rewrites the path, in the client's encoding.</summary>
 internal sealed class ReplacePath(HttpMiddleware.Types.ReplacePath spec) : IMiddleware
 {
-    private readonly Regex _regex = LinearRegex.Compile(spec.Regex);
+    private readonly RoutePattern _regex = SharedPatterns.Compile(spec.Regex);
 
     public ValueTask RunAsync(Exchange exchange)
     {
@@ -19,7 +19,7 @@ internal sealed class ReplacePath(HttpMiddleware.Types.ReplacePath spec) : IMidd
         }
 
         // Joining two groups may form a dot segment that the client's path did not have, and leave the intended directory.
-        string replaced = "/" + LinearRegex.Replace(_regex, path, spec.Replacement).Replace("?", "%3F").TrimStart('/');
+        string replaced = "/" + _regex.Replace(path, spec.Replacement).Replace("?", "%3F").TrimStart('/');
         if (RequestTarget.TryParse(replaced, out RequestTarget target) && !HasDotSegment(replaced))
         {
             exchange.Target = exchange.Target with { Path = target.Path };

@@ -18,4 +18,5 @@ internal enum Refusal
     AddressNotAllowed,
     RateLimit,
     ProxyProtocol,
+    PatternLimit,
 }

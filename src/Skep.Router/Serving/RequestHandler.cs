@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
@@ -69,6 +70,20 @@ internal sealed class RequestHandler(
     }
 
     private Task HandleAsync(Relay context)
+    {
+        try
+        {
+            return DispatchAsync(context);
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            // The undecided rule may be that of a login, so no other route gets the request.
+            Refuse(context.Exchange, Refusal.PatternLimit);
+            return context.Exchange.WriteOwnResponseAsync();
+        }
+    }
+
+    private Task DispatchAsync(Relay context)
     {
         Exchange exchange = context.Exchange;
         HttpRequest request = exchange.Http.Request;
@@ -198,6 +213,10 @@ internal sealed class RequestHandler(
                 await forwarder.ForwardAsync(relay, route);
             }
         }
+        catch (RegexMatchTimeoutException)
+        {
+            Refuse(exchange, Refusal.PatternLimit);
+        }
         finally
         {
             metrics.AddActiveRequests(-1);
@@ -221,6 +240,7 @@ internal sealed class RequestHandler(
             Refusal.NoRoute => (StatusCodes.Status404NotFound, "No route matches this host and path."),
             Refusal.AmbiguousPath => (StatusCodes.Status400BadRequest, "The path is ambiguous. Check its capitalization and encoding."),
             Refusal.RequestLimit => (StatusCodes.Status503ServiceUnavailable, "The router has too many requests in flight."),
+            Refusal.PatternLimit => (StatusCodes.Status400BadRequest, "The request is too long for a regular expression of its route."),
             _ => (StatusCodes.Status400BadRequest, "The request's method, host or target is invalid."),
         };
         exchange.Respond(status, text);

@@ -7,7 +7,7 @@ namespace Skep.Specs.Patterns;
 /// Matches in bounded time and memory, as RE2 does: it builds the states of a DFA as the text reaches them, and discards them when its
 /// cache is full. Both of .NET's engines can allocate gigabytes for one line between two checks of their timeout. Not thread-safe.
 /// </summary>
-internal sealed partial class LazyDfa
+internal sealed class LazyDfa
 {
     private const int AsciiChars = 128;
     private const int MaxCacheBytes = 4 << 20;
@@ -54,11 +54,6 @@ internal sealed partial class LazyDfa
         return state.MatchesAtEnd ??= Advance(state, next: null) is null;
     }
 
-    [GeneratedRegex(@"^\b")]
-    private static partial Regex WordCharacter();
-
-    private static bool IsWord(char? character) => character is { } one && WordCharacter().IsMatch([one]);
-
     private State AddTransition(State from, char next)
     {
         if (_cacheBytes > MaxCacheBytes)
@@ -66,7 +61,8 @@ internal sealed partial class LazyDfa
             _states.Clear();
             (_start, _cacheBytes) = (new([], Before.Start), 0);
         }
-        State to = Advance(from, next) is { } live ? StateOf(live, IsWord(next) ? Before.WordCharacter : Before.OtherCharacter) : Matched;
+        Before before = CharacterSet.IsWord(next) ? Before.WordCharacter : Before.OtherCharacter;
+        State to = Advance(from, next) is { } live ? StateOf(live, before) : Matched;
         if (next < AsciiChars)
         {
             from.Ascii[next] = to;
@@ -99,7 +95,7 @@ internal sealed partial class LazyDfa
         {
             throw new RegexMatchTimeoutException("the pattern takes too many steps");
         }
-        bool isBoundary = (state.Before == Before.WordCharacter) != IsWord(next);
+        bool isBoundary = (state.Before == Before.WordCharacter) != CharacterSet.IsWord(next);
         List<int> live = [];
         Array.Clear(_isVisited);
         _pending.Clear();
@@ -113,7 +109,7 @@ internal sealed partial class LazyDfa
             {
                 case var _ when index == PatternProgram.Accept:
                     return null;
-                case { Character: { } character } when next is { } one && character.IsMatch([one]):
+                case { Character: { } character } when next is { } one && character.Contains(one):
                     live.Add(instruction.Next);
                     break;
                 case { Anchor: { } anchor } when Holds(anchor):

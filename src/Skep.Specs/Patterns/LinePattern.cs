@@ -22,7 +22,7 @@ public sealed class LinePattern
         RegexOptions options = RegexOptions.CultureInvariant | (ignoresCase ? RegexOptions.IgnoreCase : 0);
         try
         {
-            _ = new Regex(body, options);
+            PatternSyntax.Check(body, options);
             PatternNode parsed = PatternSyntax.Parse(body);
             _automaton = new(new(parsed, options));
             _required = RequiredTexts.Of(parsed) is [_, ..] texts

@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
+using Skep.Specs.Patterns;
 
 namespace Skep.Specs.Routes;
 
-/// <summary>Checks the regular expressions of one service. Routers match them without backtracking, so in linear time.</summary>
+/// <summary>Checks the regular expressions of one service. Routers match them with <see cref="RoutePattern"/>.</summary>
 internal sealed partial class RoutePatterns
 {
     public const int MaxLength = 512;
@@ -11,11 +12,15 @@ internal sealed partial class RoutePatterns
     // Compiling a pattern takes milliseconds.
     public const int MaxPatterns = 32;
 
+    // Of all patterns together. It bounds the memory that one service takes in a router.
+    private const int MaxSize = 2 * PatternProgram.MaxSize;
+
     private const int MaxRemembered = 4096;
 
-    private static readonly ConcurrentDictionary<string, bool> Validity = new(StringComparer.Ordinal);
+    private static readonly ConcurrentDictionary<string, int?> Sizes = new(StringComparer.Ordinal);
 
     private readonly HashSet<string> _seen = new(StringComparer.Ordinal);
+    private int _size;
 
     /// <summary>Whether a text has Traefik 2's <c>{NAME}</c> or <c>{NAME:PATTERN}</c>.</summary>
     public static bool IsTemplate(string text) => Variable().IsMatch(text);
@@ -42,22 +47,28 @@ internal sealed partial class RoutePatterns
         {
             return $"expected at most {MaxLength} characters";
         }
-        _seen.Add(pattern);
+        bool isNew = _seen.Add(pattern);
         if (_seen.Count > MaxPatterns)
         {
             return $"expected at most {MaxPatterns} regular expressions in one service";
         }
-        if (Validity.Count > MaxRemembered)
+        if (Sizes.Count > MaxRemembered)
         {
-            Validity.Clear();
+            Sizes.Clear();
         }
-        return Validity.GetOrAdd(pattern, IsValid)
-            ? null
-            : "expected a regular expression without POSIX classes, backreferences or lookarounds";
+        if (Sizes.GetOrAdd(pattern, SizeOf) is not { } size)
+        {
+            return "expected a regular expression without POSIX classes, backreferences or lookarounds, and of at most "
+                + $"{PatternProgram.MaxSize} elements once its repetitions are written out";
+        }
+        _size += isNew ? size : 0;
+        return _size > MaxSize
+            ? $"expected at most {MaxSize} elements in the regular expressions of one service, once their repetitions are written out"
+            : null;
     }
 
     /// <summary>The value of a label that is one pattern.</summary>
-    /// <param name="isReplaced">Whether its groups are used. Go and .NET number named groups differently.</param>
+    /// <param name="isReplaced">Whether its groups are used. Routers of 0.3.0 number named groups differently.</param>
     /// <exception cref="TraefikLabelException">Routers cannot use it.</exception>
     public string Of(TraefikOption option, bool isReplaced = false)
     {
@@ -68,17 +79,16 @@ internal sealed partial class RoutePatterns
         return FaultOf(option.Value) is { } fault ? throw option.Invalid(fault) : option.Value;
     }
 
-    // .NET would read [[:alpha:]] as a set of characters.
-    private static bool IsValid(string pattern)
+    // Null if it is invalid. Routers would read [[:alpha:]] as a set of characters.
+    private static int? SizeOf(string pattern)
     {
         try
         {
-            _ = new Regex(pattern.Replace("(?P<", "(?<"), RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
-            return !pattern.Contains("[:", StringComparison.Ordinal);
+            return pattern.Contains("[:", StringComparison.Ordinal) ? null : new RoutePattern(pattern).Size;
         }
-        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        catch (FormatException)
         {
-            return false;
+            return null;
         }
     }
 

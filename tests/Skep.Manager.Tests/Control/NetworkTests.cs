@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Manager.Encryption;
 using Skep.Specs;
 using Skep.TestObjects;
 
@@ -95,6 +96,25 @@ public sealed class NetworkTests : IDisposable
             () => Create(new() { Annotations = new() { Name = "net" } }));
         await Remove(network.Id);
         await ControlCluster.Refused(StatusCode.NotFound, $"network {network.Id} not found", () => Remove(network.Id));
+    }
+
+    [Theory]
+    [InlineData("198.19.5.0/24")]
+    [InlineData("198.19.5.7/24")]
+    [InlineData("198.18.0.0/15")]
+    public async Task A_subnet_that_overlaps_that_of_WireGuard_is_refused_while_traffic_is_encrypted(string subnet)
+    {
+        var spec = new NetworkSpec { Annotations = new() { Name = "net" }, Ipam = new() { Configs = { new IPAMConfig() } } };
+        spec.Ipam.Configs[0].Subnet = subnet;
+        await _cluster.Store.UpdateAsync(static tx => StoredEncryption.Put(tx, new() { Enabled = true, Subnet = "198.19.0.0/16" }));
+
+        await ControlCluster.Refused(
+            StatusCode.InvalidArgument,
+            $"subnet {subnet} overlaps 198.19.0.0/16, which the nodes use inside WireGuard: choose another subnet",
+            () => Create(spec));
+
+        await _cluster.Store.UpdateAsync(static tx => StoredEncryption.Put(tx, new() { Subnet = "198.19.0.0/16" }));
+        await Create(spec);
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Grpc.Core;
 using Skep.Api;
 using Skep.Manager.Allocation;
 using Skep.Manager.Control.Services;
+using Skep.Manager.Encryption;
 using Skep.Manager.Images;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
@@ -169,6 +170,7 @@ internal sealed class Admission(WriteTransaction tx, SpecErrors errors, Timestam
         }
         CheckName<Network>(spec.Annotations, $"{Conflict}network");
         StackAdmission.Check<Network>(tx, Caller, spec.Annotations, null, errors);
+        EncryptionRequests.CheckNetwork(spec, StoredEncryption.Find(tx), errors);
         return Create(new Network { Id = id, Spec = spec.Clone() });
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs.Validation;
 using Skep.V1;
 
 namespace Skep.Manager.Encryption;
@@ -54,6 +55,27 @@ internal static class EncryptionRequests
         }
         return next;
     }
+
+    /// <summary>Refuses a network whose bridges would take the nodes' routes to each other inside WireGuard.</summary>
+    public static void CheckNetwork(NetworkSpec spec, EncryptionSettings? settings, SpecErrors errors)
+    {
+        // The subnet is checked against all networks when encryption is turned on.
+        if (settings is null or { Enabled: false, Phase: EncryptionPhase.Off })
+        {
+            return;
+        }
+        var subnet = IPNetwork.Parse(settings.Subnet);
+        foreach (IPAMConfig config in spec.Ipam?.Configs ?? [])
+        {
+            errors.AddIf(
+                Overlaps(subnet, config.Subnet),
+                "ipam.configs",
+                $"subnet {config.Subnet} overlaps {subnet}, which the nodes use inside WireGuard: choose another subnet");
+        }
+    }
+
+    private static bool Overlaps(IPNetwork subnet, string range) =>
+        IPNetwork.TryParse(range, out IPNetwork other) && (other.Contains(subnet.BaseAddress) || subnet.Contains(other.BaseAddress));
 
     private static void Turn(EncryptionSettings settings, bool isOn, EncryptionFacts facts)
     {
@@ -113,8 +135,7 @@ internal static class EncryptionRequests
         ];
         foreach ((string range, string owner) in used)
         {
-            if (IPNetwork.TryParse(range, out IPNetwork other)
-                && (other.Contains(subnet.BaseAddress) || subnet.Contains(other.BaseAddress)))
+            if (Overlaps(subnet, range))
             {
                 throw Refusal.Precondition($"the subnet {subnet} for WireGuard overlaps {owner}; choose another with --encryption-subnet");
             }

@@ -56,12 +56,8 @@ public static class FixedAddresses
     public static IEnumerable<(string Network, string Address)> Of(ServiceSpec? spec) =>
         SpecReferences.NetworksOf(spec).SelectMany(static n => n.Addresses, static (n, address) => (n.Target, address));
 
-    private static bool RunsOneAtATime(ServiceSpec spec) => NamedVolumes.HasOneTask(spec)
-        && SkepLabels.Requested(spec) is { Canaries: null, Autoscaling: null }
-        && spec.Update?.Order != UpdateConfig.Types.UpdateOrder.StartFirst
-        && spec.Rollback?.Order != UpdateConfig.Types.UpdateOrder.StartFirst;
-
-    private static string? WhyUnavailable(Network network, string text, Func<string, IPAddress, string?> findHolder)
+    /// <summary>Why nothing on a network can have an address, as the end of a sentence; null if something can.</summary>
+    public static string? WhyUnusable(Network network, string text)
     {
         if (Parse(text) is not { } address)
         {
@@ -76,10 +72,23 @@ public static class FixedAddresses
         byte[] first = IPNetwork.Parse(subnet.Subnet).BaseAddress.GetAddressBytes();
         bool isOfSubnet = address.Equals(new IPAddress(first));
         first[^1]++;
-        if (isOfSubnet || address.Equals(Parse(subnet.Gateway) ?? new IPAddress(first)))
+        return isOfSubnet || address.Equals(Parse(subnet.Gateway) ?? new IPAddress(first))
+            ? "is that of the subnet or its gateway: choose another"
+            : null;
+    }
+
+    private static bool RunsOneAtATime(ServiceSpec spec) => NamedVolumes.HasOneTask(spec)
+        && SkepLabels.Requested(spec) is { Canaries: null, Autoscaling: null }
+        && spec.Update?.Order != UpdateConfig.Types.UpdateOrder.StartFirst
+        && spec.Rollback?.Order != UpdateConfig.Types.UpdateOrder.StartFirst;
+
+    private static string? WhyUnavailable(Network network, string text, Func<string, IPAddress, string?> findHolder)
+    {
+        if (WhyUnusable(network, text) is { } why)
         {
-            return "is that of the subnet or its gateway: choose another";
+            return why;
         }
-        return findHolder(network.Id, address) is { } holder ? $"belongs to {holder}: choose another, or remove that service first" : null;
+        string? holder = findHolder(network.Id, Parse(text)!);
+        return holder is null ? null : $"belongs to {holder}: choose another, or remove that service first";
     }
 }

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Manager.Attachments;
+using Skep.Manager.Tests.Endpoints;
 using Skep.Manager.Tests.Support;
 using Skep.Store;
 
@@ -47,6 +48,23 @@ public sealed class NetworkAttachmentTests : IDisposable
         Assert.Equal((StatusCode.InvalidArgument, "invalid argument"), await RefusalAsync(() => Service.DetachNetwork(new(), call)));
     }
 
+    [Theory]
+    [InlineData("10.9.0.5", "is outside its subnets")]
+    [InlineData("10.1.0.1", "is that of the subnet or its gateway")]
+    [InlineData("ten", "is not an IP address")]
+    public async Task An_address_that_can_never_be_allocated_is_refused_at_once_and_leaves_no_attachment(string address, string reason)
+    {
+        await AddNetworksAsync();
+        _store.Change<Network>("net-id", static n => n.Ipam = new() { Configs = { new IPAMConfig { Subnet = "10.1.0.0/24" } } });
+
+        (StatusCode code, string message) = await RefusalAsync(() => AttachAsync("n1", "open", address));
+
+        Assert.Equal(StatusCode.InvalidArgument, code);
+        Assert.StartsWith($"address {address} on network open {reason}", message, StringComparison.Ordinal);
+        Assert.Empty(_store.Read(static view => view.List<SwarmTask>().ToList()));
+        await AttachAsync("n1", "open", "10.1.0.5");
+    }
+
     [Fact]
     public async Task A_task_that_is_no_attachment_cannot_be_detached()
     {
@@ -63,10 +81,11 @@ public sealed class NetworkAttachmentTests : IDisposable
         tx.Create(new Network { Id = "closed", Spec = new() { Annotations = new() { Name = "closed-name" } } });
     });
 
-    private async Task<string> AttachAsync(string nodeId, string target)
+    private async Task<string> AttachAsync(string nodeId, string target, params string[] addresses)
     {
         using var call = Call.From(nodeId);
-        return (await Service.AttachNetwork(new() { ContainerId = "c1", Config = new() { Target = target } }, call)).AttachmentId;
+        var config = new NetworkAttachmentConfig { Target = target, Addresses = { addresses } };
+        return (await Service.AttachNetwork(new() { ContainerId = "c1", Config = config }, call)).AttachmentId;
     }
 
     private static async Task<(StatusCode, string)> RefusalAsync(Func<Task> call)

@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Skep.Api;
 using Skep.Identity.Authorization;
+using Skep.Specs;
 using Skep.Specs.Validation;
 using Skep.Store;
 
@@ -37,6 +38,7 @@ public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider ti
             throw Refused(
                 StatusCode.InvalidArgument, $"config.aliases must be at most {AttachmentRules.MaxAliases} DNS names without dots");
         }
+        CheckAddresses(network, request.Config.Addresses);
         if (store.Read(view => WhyNotYet(view, nodeId)) is { } notYet)
         {
             throw Refused(StatusCode.FailedPrecondition, notYet);
@@ -87,6 +89,20 @@ public sealed class ResourceAllocatorService(ClusterStore store, TimeProvider ti
             },
             context.CancellationToken);
         return new();
+    }
+
+    // Such an attachment would never reach its node, which alone ends it. An address that is in use may be free in a moment.
+    private static void CheckAddresses(Network network, IEnumerable<string> addresses)
+    {
+        bool hasSubnets = network.Ipam?.Configs.Count > 0;
+        foreach (string address in addresses.Where(address => hasSubnets && address.Length > 0))
+        {
+            if (FixedAddresses.WhyUnusable(network, address) is { } why)
+            {
+                string name = UserText.Short(network.Spec.Annotations.Name);
+                throw Refused(StatusCode.InvalidArgument, $"address {UserText.Short(address)} on network {name} {why}");
+            }
+        }
     }
 
     // After a downgrade, the node would give up the address while its container uses it.

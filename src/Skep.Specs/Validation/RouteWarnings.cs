@@ -13,9 +13,13 @@ public static class RouteWarnings
 {
     private const int MaxWarnings = 5;
     private const string Field = "annotations.labels";
+    private const string LacksEnable = "the label traefik.enable=true is missing, unless the cluster has --router-expose-by-default";
 
     // Another service may define a middleware of any name, and it may be the redirect of a router without a service.
     private static readonly SharedMiddleware Elsewhere = new([new HttpMiddleware { RedirectScheme = new() }], null);
+
+    /// <summary>The warning that does not apply to a cluster which exposes services by default.</summary>
+    public static SpecProblem NotEnabled => NotServed(LacksEnable);
 
     public static SpecProblem NotServed(string problem)
     {
@@ -33,7 +37,7 @@ public static class RouteWarnings
         problems.AddRange(routes.Select(static route => route.Problem).Where(static problem => problem != ""));
         if (TraefikLabels.LacksEnable(spec) && TraefikLabels.Of(spec, isEnabledByDefault: true).Routers.Count > 0)
         {
-            problems.Add("the label traefik.enable=true is missing, unless the cluster has --router-expose-by-default");
+            problems.Add(LacksEnable);
         }
         foreach (string problem in problems.Distinct().Take(MaxWarnings))
         {

@@ -1,4 +1,6 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Routing;
+using Skep.Manager.Tests.Endpoints;
 using Skep.Manager.Tests.Stacks;
 using Skep.V1;
 
@@ -21,6 +23,18 @@ public sealed class A_plan_in_a_cluster_with_routers
         _c.StartRouter();
 
         Assert.Contains(warning, Assert.Single(_c.Plan(stack).Of("web").Warnings).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Misses_the_label_that_enables_Traefik_only_if_services_are_not_exposed_by_default()
+    {
+        _c.StartRouter();
+        StackSpec stack = Shop.Of(Web("entrypoints", "web").With(static spec => spec.Annotations.Labels.Remove("traefik.enable")));
+        Assert.Contains("traefik.enable=true", Assert.Single(_c.Plan(stack).Of("web").Warnings).Message, StringComparison.Ordinal);
+
+        _c.Store.Commit(static tx => StoredSettings.Put(tx, new() { ExposesByDefault = true }));
+
+        Assert.Empty(_c.Plan(stack).Of("web").Warnings);
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Skep.Api;
 using Skep.Manager.Control;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Pins;
+using Skep.Manager.Routing;
 using Skep.Manager.Routing.Claims;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Volumes;
@@ -74,6 +75,10 @@ internal sealed class DryRun(ClusterStore store, SharedFleet fleet, DateTimeOffs
                     new() { ServiceId = planned.ServiceId, ServiceVersion = present.Service?.Meta.Version, Spec = spec });
         });
         SpecPlan plan = ServicePlans.Describe(present!.Service?.Spec, WithDataLabelsOf(admitted, spec), errors, nodes);
+        if (plan.Warnings.Contains(RouteWarnings.NotEnabled) && store.Read(StoredSettings.Of).ExposesByDefault)
+        {
+            plan.Warnings.Remove(RouteWarnings.NotEnabled);
+        }
         plan.Warnings.Add(routeWarnings);
         if (admitted is not null)
         {

@@ -56,7 +56,8 @@ internal sealed partial class RunningProcess(TrafficChannel channel, TimeProvide
     }
 
     /// <summary>Lets it drain, because another process has its listeners. A frozen one is killed.</summary>
-    public Task RetireAsync(CancellationToken ct) => EndAsync(new() { Retire = true }, waitsForExit: false, ct);
+    /// <returns>Why it could not drain; null if it does.</returns>
+    public Task<string?> RetireAsync(CancellationToken ct) => EndAsync(new() { Retire = true }, waitsForExit: false, ct);
 
     /// <summary>Ends it within a few seconds, and returns when its listeners are closed.</summary>
     public Task StopAsync(CancellationToken ct) => EndAsync(new() { Stop = true }, waitsForExit: true, ct);
@@ -109,17 +110,19 @@ internal sealed partial class RunningProcess(TrafficChannel channel, TimeProvide
     [LibraryImport("libc", EntryPoint = "waitpid")]
     private static partial int WaitForChild(int processId, nint status, int options);
 
-    private async Task EndAsync(TrafficMessage message, bool waitsForExit, CancellationToken ct)
+    private async Task<string?> EndAsync(TrafficMessage message, bool waitsForExit, CancellationToken ct)
     {
         try
         {
             using var request = new Envelope(message);
             (await CallAsync(request, ct)).Dispose();
             await WaitAsync(waitsForExit ? channel.Closed : Task.CompletedTask, ct);
+            return null;
         }
-        catch (IOException)
+        catch (IOException e)
         {
             await KillAsync(ct);
+            return e.Message;
         }
     }
 

@@ -36,6 +36,9 @@ internal static partial class TrafficLog
         7268, LogLevel.Information, "The previous traffic process keeps serving until the managers have sent the endpoint table")]
     public static partial void WaitsForTable(ILogger logger);
 
+    [LoggerMessage(7269, LogLevel.Warning, "The previous traffic process, pid {Pid}, was ended with its open connections: {Reason}")]
+    public static partial void NotDrained(ILogger logger, int pid, string reason);
+
     [LoggerMessage(8750, LogLevel.Error, "The router failed to apply a change of the endpoint table")]
     public static partial void RoutesNotApplied(ILogger logger, Exception exception);
 

@@ -123,7 +123,10 @@ internal sealed partial class TrafficProcess
         if (previous is not null)
         {
             _draining = previous;
-            await previous.RetireAsync(CancellationToken.None);
+            if (await previous.RetireAsync(CancellationToken.None) is { } failure)
+            {
+                TrafficLog.NotDrained(logger, previous.Channel.PeerProcessId, failure);
+            }
             _drained = previous.UntilDrainedAsync(ct);
         }
     }

@@ -187,6 +187,9 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             LogBootstrapped(_logger, created.ClusterId);
             return created;
         }
+
+        // A node that joins and then cannot start would stay in the cluster as UNKNOWN.
+        await PreflightRun.CheckPortsAsync(options, ct);
         JoinToken? token = options.JoinToken is not null && JoinToken.TryParse(options.JoinToken, out JoinToken? parsed) ? parsed : null;
         LogJoining(_logger, options.JoinAddress);
         var client = new NodeCertificateClient(state, keys, () => options.JoinAddress, time, logs.CreateLogger<NodeCertificateClient>());

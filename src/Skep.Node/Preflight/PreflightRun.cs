@@ -89,6 +89,18 @@ public static class PreflightRun
     internal static Task<IReadOnlyList<CheckResult>> RunForPlacementAsync(NodeOptions options, CancellationToken ct) =>
         RunAsync(options, [.. options.IgnoredChecks, .. Names.Except([EngineCheck.Name, FirewallCheck.Name])], withRare: false, ct);
 
+    /// <summary>Rejects a port that is in use and that the node needs in any role.</summary>
+    /// <exception cref="NodeStartException">There is one.</exception>
+    internal static async Task CheckPortsAsync(NodeOptions options, CancellationToken ct)
+    {
+        IReadOnlyList<CheckResult> results =
+            await RunAsync(options, [.. options.IgnoredChecks, .. Names.Except([PortCheck.Name])], withRare: true, ct);
+        if (results.FirstOrDefault(static result => result.Level == CheckLevel.Error) is { } error)
+        {
+            throw new NodeStartException($"port {error.Text}");
+        }
+    }
+
     /// <summary>Rejects unknown check names.</summary>
     /// <exception cref="NodeStartException">A check does not exist.</exception>
     internal static void CheckNames(IEnumerable<string> ignored)

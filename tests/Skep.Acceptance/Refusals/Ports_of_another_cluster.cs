@@ -30,5 +30,18 @@ public sealed class Ports_of_another_cluster
         Array.ForEach(clients, client => client.Dispose());
     }
 
+    [Fact]
+    public async Task Are_refused_before_a_node_joins()
+    {
+        await using SkepCluster c = await SkepCluster.StartAsync(workers: 0);
+        string token = await c.WorkerTokenAsync();
+
+        Daemon worker = c.Add("worker", "--join-addr", c.Address, "--join-token", token, "--listen-metrics", c.Address).Start();
+
+        Assert.Equal(1, await worker.EndedAsync());
+        Assert.Contains($"Error: port {c.Address.Split(':')[1]} is in use by ", worker.Log, StringComparison.Ordinal);
+        Assert.Single((await c.OkAsync("node", "ls", "-q")).Split('\n', StringSplitOptions.RemoveEmptyEntries));
+    }
+
     private static string Free() => $"127.0.0.1:{Ports.Free()}";
 }

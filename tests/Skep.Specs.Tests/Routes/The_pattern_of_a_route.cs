@@ -34,7 +34,8 @@ public sealed class The_pattern_of_a_route
         {
             var random = new Random(seed);
             string text = GroupsFrom(random, depth: 2);
-            (var pattern, var judge) = (new RoutePattern(text), new Regex(text));
+            var pattern = new RoutePattern(text);
+            var judge = new Regex(text);
             for (int length = 0; length < 24; length++)
             {
                 string input = random.GetString("aab/", length % 8);

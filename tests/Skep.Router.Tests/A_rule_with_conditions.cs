@@ -54,6 +54,17 @@ public sealed class A_rule_with_conditions
     }
 
     [Fact]
+    public async Task Has_one_limit_for_all_its_matches_in_a_request()
+    {
+        HttpRoute[] expensive = [.. Labels.Routes($"routers.r.rule=Host(`{Site}`) && QueryRegexp(`q`, `(?:a?){{1000}}c`)")];
+        await using RouterFixture router = await RouterFixture.WithTaskAsync([RouteOf(), .. expensive]);
+        string parameter = $"q={new string('a', 100)}";
+
+        Assert.Equal(400, (await router.GetAsync($"/?{string.Join('&', Enumerable.Repeat(parameter, 30))}")).Status);
+        Assert.Equal(200, (await router.GetAsync($"/?{parameter}")).Status);
+    }
+
+    [Fact]
     public async Task That_this_router_does_not_know_blocks_its_path()
     {
         HttpRoute later = RouteOf(Site, "/admin");

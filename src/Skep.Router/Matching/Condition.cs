@@ -36,7 +36,7 @@ internal static class Conditions
             Kind.Method => (exchange, _, _) => string.Equals(exchange.Http.Request.Method, value, StringComparison.OrdinalIgnoreCase),
             Kind.Header => (exchange, _, _) => exchange.Http.Request.Headers[name].Contains(value),
             Kind.HeaderRegex => OfHeader(name, SharedPatterns.Compile(value)),
-            Kind.Query => OfQuery(name, given => given == value),
+            Kind.Query => OfQuery(name, (_, given) => given == value),
             Kind.QueryRegex => OfQuery(name, SharedPatterns.Compile(value)),
             Kind.ClientIp => OfClient(Networks.Parse([value])),
             _ => throw new FormatException("this router does not know a part of its rule; upgrade swarmd on this node"),
@@ -59,28 +59,29 @@ internal static class Conditions
         ? host.IndexOf('.') is > 0 and int dot && host[dot..].Equals(pattern.AsSpan(1), StringComparison.OrdinalIgnoreCase)
         : host.Equals(pattern, StringComparison.OrdinalIgnoreCase);
 
-    private static Condition OfHost(RoutePattern pattern) => (exchange, _, _) => pattern.IsMatch(exchange.Host.Name);
+    private static Condition OfHost(RoutePattern pattern) => (exchange, _, _) => exchange.Matches(pattern, exchange.Host.Name);
 
     private static Condition OfPath(string wanted, bool isExact) => (_, path, isLenient) =>
         path.StartsWith(wanted, isLenient ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal)
         && (!isExact || path.Length == wanted.Length || (isLenient && path.AsSpan(wanted.Length) is "/"));
 
-    private static Condition OfPath(RoutePattern strict, RoutePattern lenient) => (_, path, isLenient) =>
-        strict.IsMatch(path) || (isLenient && (lenient.IsMatch(path) || (path is [_, .., '/'] && lenient.IsMatch(path.AsSpan(..^1)))));
+    private static Condition OfPath(RoutePattern strict, RoutePattern lenient) => (exchange, path, isLenient) =>
+        exchange.Matches(strict, path)
+        || (isLenient && (exchange.Matches(lenient, path) || (path is [_, .., '/'] && exchange.Matches(lenient, path.AsSpan(..^1)))));
 
     private static Condition OfHeader(string name, RoutePattern pattern) =>
-        (exchange, _, _) => exchange.Http.Request.Headers[name].Any(value => pattern.IsMatch(value ?? ""));
+        (exchange, _, _) => exchange.Http.Request.Headers[name].Any(value => exchange.Matches(pattern, value));
 
-    private static Condition OfQuery(string name, RoutePattern pattern) => OfQuery(name, given => pattern.IsMatch(given));
+    private static Condition OfQuery(string name, RoutePattern pattern) => OfQuery(name, (exchange, given) => exchange.Matches(pattern, given));
 
     // Some servers ignore the capitalization of names, and some read a semicolon as a separator.
-    private static Condition OfQuery(string name, Func<string, bool> isWanted) => (exchange, _, isLenient) =>
+    private static Condition OfQuery(string name, Func<Exchange, string, bool> isWanted) => (exchange, _, isLenient) =>
     {
         string query = exchange.Target.Query;
         StringComparison comparison = isLenient ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
         foreach (QueryStringEnumerable.EncodedNameValuePair pair in new QueryStringEnumerable(isLenient ? query.Replace(';', '&') : query))
         {
-            if (pair.DecodeName().Span.Equals(name, comparison) && isWanted(pair.DecodeValue().ToString()))
+            if (pair.DecodeName().Span.Equals(name, comparison) && isWanted(exchange, pair.DecodeValue().ToString()))
             {
                 return true;
             }

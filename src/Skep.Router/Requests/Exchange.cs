@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
+using Skep.Specs.Patterns;
 
 namespace Skep.Router.Requests;
 
@@ -11,6 +12,8 @@ internal readonly record struct HeaderEdit(string Name, string Value, bool Appen
 /// <summary>A request and its response. One object serves the successive requests of a connection or an HTTP/2 stream.</summary>
 internal sealed class Exchange(HttpContext http, ClientConnection client)
 {
+    private int _patternSteps;
+
     public HttpContext Http => http;
 
     public ClientConnection Client => client;
@@ -42,9 +45,13 @@ internal sealed class Exchange(HttpContext http, ClientConnection client)
     public void Reset()
     {
         (Host, Target, StrippedPrefix, OwnResponse) = (default, default, null, null);
+        _patternSteps = 0;
         RequestEdits.Clear();
         ResponseEdits.Clear();
     }
+
+    /// <summary>Matches a part of the request. All these matches share one limit, because a request can repeat a header.</summary>
+    public bool Matches(RoutePattern pattern, ReadOnlySpan<char> text) => pattern.IsMatch(text, ref _patternSteps);
 
     /// <summary>Decides that the router responds itself.</summary>
     public void Respond(int status, string text)

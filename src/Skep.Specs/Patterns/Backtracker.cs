@@ -20,11 +20,13 @@ internal ref struct Backtracker
     private readonly Span<int> _slots;
     private readonly Span<byte> _tried;
     private readonly Span<Choice> _choices;
+    private readonly ref int _steps;
     private int _choiceCount;
-    private int _steps;
 
-    private Backtracker(PatternProgram program, ReadOnlySpan<char> text, Span<int> slots, Span<byte> tried, Span<Choice> choices)
+    private Backtracker(
+        PatternProgram program, ReadOnlySpan<char> text, Span<int> slots, Span<byte> tried, Span<Choice> choices, ref int steps)
     {
+        _steps = ref steps;
         _program = program;
         _text = text;
         _slots = slots;
@@ -34,8 +36,9 @@ internal ref struct Backtracker
 
     /// <summary>Whether a match starts at a position or after it.</summary>
     /// <param name="slots">Gets the start and the end of each group, or -1. Empty if they are not needed.</param>
+    /// <param name="steps">Counts the steps of all searches that share the limit.</param>
     /// <exception cref="RegexMatchTimeoutException">The text is too long for the pattern.</exception>
-    public static bool Search(PatternProgram program, ReadOnlySpan<char> text, int start, Span<int> slots)
+    public static bool Search(PatternProgram program, ReadOnlySpan<char> text, int start, Span<int> slots, ref int steps)
     {
         long pairs = program.Length * (text.Length + 1L);
         if (pairs > MaxPairs)
@@ -49,7 +52,7 @@ internal ref struct Backtracker
         {
             Array.Clear(tried, 0, triedBytes);
             slots.Fill(-1);
-            return new Backtracker(program, text, slots, tried, choices).SearchFrom(start);
+            return new Backtracker(program, text, slots, tried, choices, ref steps).SearchFrom(start);
         }
         finally
         {
@@ -121,7 +124,7 @@ internal ref struct Backtracker
         return (_tried[pair >> 3] & (1 << (pair & 7))) != 0;
     }
 
-    private void MarkTried(int index, int position)
+    private readonly void MarkTried(int index, int position)
     {
         int pair = (position * _program.Length) + index;
         _tried[pair >> 3] |= (byte)(1 << (pair & 7));

@@ -36,7 +36,15 @@ public sealed partial class RoutePattern
     public int Size => _program.Size;
 
     /// <exception cref="RegexMatchTimeoutException">The text is too long for the pattern.</exception>
-    public bool IsMatch(ReadOnlySpan<char> text) => Backtracker.Search(_program, text, start: 0, slots: []);
+    public bool IsMatch(ReadOnlySpan<char> text)
+    {
+        int steps = 0;
+        return IsMatch(text, ref steps);
+    }
+
+    /// <param name="steps">Counts the steps of all matches that share the limit, such as those of one request.</param>
+    /// <exception cref="RegexMatchTimeoutException">They take too many steps together.</exception>
+    public bool IsMatch(ReadOnlySpan<char> text, ref int steps) => Backtracker.Search(_program, text, start: 0, slots: [], ref steps);
 
     /// <summary>Replaces the first matches as Go does: a group that does not exist is empty, and $$ is a dollar sign.</summary>
     /// <exception cref="RegexMatchTimeoutException">The text is too long for the pattern, or for the replacement.</exception>
@@ -44,8 +52,8 @@ public sealed partial class RoutePattern
     {
         var result = new StringBuilder();
         int[] slots = new int[_program.SlotCount];
-        (int start, int previousEnd) = (0, -1);
-        for (int count = 0; count < MaxReplacements && Backtracker.Search(_program, text, start, slots); count++)
+        (int start, int previousEnd, int steps) = (0, -1, 0);
+        for (int count = 0; count < MaxReplacements && Backtracker.Search(_program, text, start, slots, ref steps); count++)
         {
             (int from, int to) = (slots[0], slots[1]);
 

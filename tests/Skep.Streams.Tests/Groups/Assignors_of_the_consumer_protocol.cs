@@ -53,6 +53,7 @@ public sealed class Assignors_of_the_consumer_protocol
     [InlineData("(?i)SHOP-.*", "shop-eu", true)]
     [InlineData("[[:alpha:]]+", "a", null)]
     [InlineData("(a{1000}){1000}", "a", null)]
+    [InlineData("((((((((((((((((ab){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}){4}", "ab", null)]
     [InlineData("[a-z-[w]]", "a", null)]
     [InlineData("a)|(.*", "b", null)]
     [InlineData(@"(a)\1", "aa", null)]

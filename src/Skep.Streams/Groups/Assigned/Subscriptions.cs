@@ -59,7 +59,7 @@ internal sealed class Subscriptions
         {
             CallerPermissions permissions = _metadata.Access.Of(key.Caller);
             names = names.Concat(_metadata.Names.Keys.Where(
-                name => pattern.IsMatch(name) && permissions.Allow(StreamsOperation.Describe, StreamsResource.Topic, name)));
+                name => permissions.Allow(StreamsOperation.Describe, StreamsResource.Topic, name) && pattern.IsMatch(name)));
         }
 
         return [.. names.Select(_metadata.Find).OfType<Topic>().Select(static topic => topic.Id)];

@@ -28,10 +28,10 @@ internal static partial class TopicPattern
         try
         {
             // Alone first, so that a stray parenthesis cannot close the group around it.
-            _ = new Regex(translated, RegexOptions.CultureInvariant);
+            _ = new LinePattern(translated, ignoresCase);
             return new LinePattern($@"\A(?:{translated})\z", ignoresCase);
         }
-        catch (Exception e) when (e is RegexParseException or FormatException)
+        catch (FormatException)
         {
             return null;
         }

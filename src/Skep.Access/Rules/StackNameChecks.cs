@@ -61,13 +61,7 @@ internal static class StackNameChecks
             return;
         }
         string[] labels = [.. caller.RequireSomewhere(permission), .. caller.OperatedLabels];
-
-        // The names of objects ignore letter case, so a new stack BANK would take the names that the stack bank needs.
-        IEnumerable<string> spellings = caller.ObjectsByStack.Contains(stack)
-            ? [stack]
-            : caller.ObjectsByStack.Select(static members => members.Key).OfType<string>()
-                .Where(other => other.Equals(stack, StringComparison.OrdinalIgnoreCase)).Prepend(stack);
-        if (spellings.FirstOrDefault(name => !Admits(name)) is { } taken)
+        if (StackOwnership.SpellingsOf(stack, caller.ObjectsByStack).FirstOrDefault(name => !Admits(name)) is { } taken)
         {
             throw Refusal.Denied(StackOwnership.RefusalFor(taken));
         }

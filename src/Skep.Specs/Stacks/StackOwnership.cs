@@ -45,6 +45,15 @@ public static class StackOwnership
         bool IsCallers(IStoreObject member) => scope.Allows(StackObjects.AnnotationsOf(member));
     }
 
+    /// <summary>
+    /// The stacks that must admit a new object. Names of objects ignore letter case, so a new stack BANK would take those of bank.
+    /// </summary>
+    public static IEnumerable<string> SpellingsOf(string stack, ILookup<string?, IStoreObject> objectsByStack) =>
+        objectsByStack.Contains(stack)
+            ? [stack]
+            : objectsByStack.Select(static members => members.Key).OfType<string>()
+                .Where(other => other.Equals(stack, StringComparison.OrdinalIgnoreCase)).Prepend(stack);
+
     /// <summary>The error for a caller that a stack does not admit. It says nothing about the stack's objects or users.</summary>
     public static string RefusalFor(string stack)
     {

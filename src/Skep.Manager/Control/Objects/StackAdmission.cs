@@ -26,12 +26,14 @@ internal static class StackAdmission
             return;
         }
         IStoreObject[] all = [.. view.List<Service>(), .. view.List<Network>(), .. view.List<Secret>(), .. view.List<Config>()];
-        IStoreObject[] members = Array.FindAll(all, member => StackLabels.StackOf(StackObjects.AnnotationsOf(member)) == stack);
-        V1.StoredDeployment? latest = SharedKinds.Deployments.Find(view, SharedKinds.KeyOfStack(stack));
-        if (!StackOwnership.Admits(SharedKinds.AccessOf(view, stack), members, latest, labels))
+        ILookup<string?, IStoreObject> byStack = all.ToLookup(static member => StackLabels.StackOf(StackObjects.AnnotationsOf(member)));
+        if (StackOwnership.SpellingsOf(stack, byStack).FirstOrDefault(name => !Admits(name)) is { } taken)
         {
-            errors.Add("annotations.labels", StackOwnership.RefusalFor(stack), StatusCode.PermissionDenied);
+            errors.Add("annotations.labels", StackOwnership.RefusalFor(taken), StatusCode.PermissionDenied);
         }
+
+        bool Admits(string name) => StackOwnership.Admits(
+            SharedKinds.AccessOf(view, name), byStack[name], SharedKinds.Deployments.Find(view, SharedKinds.KeyOfStack(name)), labels);
 
         static bool MayCreate(Grant grant) => grant.Role >= Grant.Types.Role.Operator || (typeof(T) == typeof(Secret) && grant.Secrets);
     }

@@ -85,9 +85,20 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
     /// <summary>Reports all volumes, because the leader is about to decide. Files come without an event.</summary>
     public async Task ReportNowAsync(CancellationToken ct)
     {
-        if (volumes is not null && sessions.IsConnected)
+        if (volumes is null)
         {
-            await ReportAsync((await sessions.CurrentAsync(ct)).Calls, () => volumes.ListAsync(ct), ct);
+            return;
+        }
+
+        try
+        {
+            SessionChannel session = await sessions.CurrentAsync(ct).WaitAsync(RetryInterval, time, ct);
+            await ReportAsync(session.Calls, () => volumes.ListAsync(ct), ct);
+        }
+        catch (TimeoutException e)
+        {
+            // Success without a report would tell the leader that this node has no data.
+            throw new TaskTemporaryException("the node has no session in which to report its volumes", e);
         }
     }
 

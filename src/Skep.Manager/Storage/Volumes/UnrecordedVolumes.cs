@@ -41,13 +41,13 @@ internal sealed class UnrecordedVolumes(ClusterStore store, RefreshVolumes refre
             return null;
         }
         List<string> pinned = FindUnrecorded(specs.Where(MayPin));
-        if (FindDoubt(pinned, silent) is not { } first)
+        if (FindDoubt(pinned, silent) is null)
         {
             return null;
         }
 
         // A node that has just joined may only be slow.
-        return FindDoubt(pinned, await refresh(first.Nodes, ct)) is { } doubt
+        return FindDoubt(pinned, await refresh(silent, ct)) is { } doubt
             ? $"cannot tell whether volume {doubt.Volume} has data on {UserText.List(doubt.Nodes.Select(NodeNames.Of))}, which did not "
                 + "report its volumes in time. Try again; if that fails too, check the engine there, or stop its swarmd"
             : null;

@@ -47,7 +47,7 @@ public sealed partial class ControlService
 
     public override async Task<CreateServiceResponse> CreateService(CreateServiceRequest request, ServerCallContext context)
     {
-        Service service = await AdmitServiceAsync(request.Spec, a => a.CreateService(request.Spec), context);
+        Service service = await AdmitServiceAsync(request.Spec, request.Spec, a => a.CreateService(request.Spec), context);
         LogChange("service", service.Spec.Annotations.Name, service.Id, "created");
         return new CreateServiceResponse { Service = service };
     }
@@ -61,8 +61,9 @@ public sealed partial class ControlService
         var errors = new SpecErrors();
         errors.CheckKnown(request.Rollback, "", "UpdateServiceRequest: rollback");
         errors.ThrowFirst();
-        Service service = await AdmitServiceAsync(request.Spec, a => a.UpdateServiceDirectly(request), context);
         bool isRollback = request.Rollback == UpdateServiceRequest.Types.Rollback.Previous;
+        ServiceSpec? previous = isRollback ? _store.Read(view => view.Get<Service>(request.ServiceId))?.PreviousSpec : null;
+        Service service = await AdmitServiceAsync(request.Spec, previous ?? request.Spec, a => a.UpdateServiceDirectly(request), context);
         LogChange("service", service.Spec.Annotations.Name, service.Id, isRollback ? "rolled back" : "updated");
         return new UpdateServiceResponse { Service = service };
     }
@@ -102,9 +103,11 @@ public sealed partial class ControlService
         };
     }
 
-    private async Task<Service> AdmitServiceAsync(ServiceSpec spec, Func<Admission, Service?> admit, ServerCallContext? context)
+    // A rollback sends one spec, and stores another.
+    private async Task<Service> AdmitServiceAsync(
+        ServiceSpec sent, ServiceSpec spec, Func<Admission, Service?> admit, ServerCallContext? context)
     {
-        SpecErrors errors = ServiceRules.Check(spec);
+        SpecErrors errors = ServiceRules.Check(sent);
         errors.ThrowFirst();
         if (Unrecorded is not null && !spec.IsGlobal() && !SkepLabels.Requested(spec).HasPerNodeVolumes)
         {

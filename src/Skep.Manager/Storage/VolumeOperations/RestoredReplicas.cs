@@ -30,7 +30,9 @@ internal static class RestoredReplicas
         {
             if (restore.Replicas.FirstOrDefault(replica => replica.Volume == operation.Volumes[0]) is { } changed)
             {
-                changed.Origin = isComplete ? restore.Snapshot : operation.Id;
+                // A user's restore of one volume may be from any backup.
+                bool isFromSnapshot = isComplete && StoredOperations.RestoreOf(tx, restore.Stack) is not null;
+                changed.Origin = isFromSnapshot ? restore.Snapshot : operation.Id;
                 IncompleteRestores.Put(tx, restore);
             }
         }

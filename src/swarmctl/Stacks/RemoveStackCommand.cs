@@ -97,7 +97,7 @@ internal static class RemoveStackCommand
             {
                 // A deletion that has failed may have deleted the copies on some nodes.
                 string outcome = hasBegunDeleting
-                    ? "Some volumes were not deleted on all their nodes. To delete the rest"
+                    ? "Some volumes were not deleted, or only on some nodes. To delete the rest"
                     : "Volumes are kept. To delete them and their data";
                 output.WriteLine(OneLine.Of($"{outcome}: swarmctl volume rm {kept}"));
             }

@@ -171,7 +171,7 @@ public sealed class Commands_on_a_deployed_stack : StackTest
         Manager.Volumes.AreInUse = static () => true;
 
         Assert.EndsWith(
-            "not deleted on all their nodes. To delete the rest: swarmctl volume rm shop_data\n",
+            "not deleted, or only on some nodes. To delete the rest: swarmctl volume rm shop_data\n",
             (await RunAsync("rm --volumes")).Output,
             StringComparison.Ordinal);
     }

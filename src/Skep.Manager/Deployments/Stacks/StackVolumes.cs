@@ -54,8 +54,13 @@ internal static class StackVolumes
 
         bool HasPrefix(string name) => name.StartsWith($"{stack}_", StringComparison.Ordinal);
 
-        bool HasOwner(string volume) =>
-            store.Read(view => OwnedVolumes.PossibleOwnersOf(volume).Any(name => SharedKinds.AccessOf(view, name).Owns(volume)));
+        // The prefix shop_ is also that of the stack shop_eu.
+        bool HasOwner(string volume) => store.Read(view => OwnedVolumes.PossibleOwnersOf(volume).Any(name =>
+            SharedKinds.AccessOf(view, name).Owns(volume) || (name.Length > stack.Length && IsKnown(view, name))));
+
+        static bool IsKnown(IStoreView view, string name) =>
+            StoredDeployments.Find(view, name) is not null
+            || SharedKinds.StackAccess.Find(view, SharedKinds.KeyOfStack(name)) is not null;
     }
 
     /// <summary>Where these volumes are. A role for a label shows only those that the stack owns, and its own services.</summary>

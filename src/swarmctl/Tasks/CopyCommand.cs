@@ -116,7 +116,7 @@ internal static class CopyCommand
         await Task.WhenAny(sending, ending);
 
         // If the source cannot be read, the task's side would wait for the rest. It copies nothing once the connection is closed.
-        if (sending.Exception?.InnerException is UserException or IOException)
+        if (sending.Exception?.InnerException is UserException or (IOException and not CallEndedException))
         {
             await sending;
         }

@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using Skep.Linux;
 using Skep.Storage;
+using Swarmctl.Connection;
 
 namespace Swarmctl.Tasks;
 
@@ -25,7 +26,7 @@ internal static class TaskArchive
         {
             await StreamPipe.RunAsync(WriteAllAsync, send, ct);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is (IOException and not CallEndedException) or UnauthorizedAccessException)
         {
             throw new UserException(e.Message);
         }

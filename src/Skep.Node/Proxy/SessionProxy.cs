@@ -114,17 +114,21 @@ internal sealed class SessionProxy(CurrentUplink current, Func<CancellationToken
         {
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(ct);
             Task? health = null;
-            ProxiedResponse end = await uplink(
-                call,
-                message =>
-                {
-                    health ??= RepeatHealthAsync(session, uplink, ended.Token);
-                    return NoteAsync(message);
-                },
-                ct);
-            await ended.CancelAsync();
-            await (health ?? Task.CompletedTask);
-            return end;
+            try
+            {
+                return await uplink(call, ReceiveAsync, ct);
+            }
+            finally
+            {
+                await ended.CancelAsync();
+                await (health ?? Task.CompletedTask);
+            }
+
+            Task ReceiveAsync(ByteString message)
+            {
+                health ??= RepeatHealthAsync(session, uplink, ended.Token);
+                return NoteAsync(message);
+            }
         }
 
         Task NoteAsync(ByteString message)

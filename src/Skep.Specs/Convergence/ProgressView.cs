@@ -126,10 +126,12 @@ public sealed class ProgressView
         && (spec.Endpoint?.Ports.Count > 0 || SkepLabels.Requested(spec).BoundPorts.Count > 0 || ServiceRoutes.MayHave(spec));
 
     /// <summary>Whether a task's node tells a container that has finished from one that was stopped with its engine.</summary>
-    /// <remarks>On Podman 4, <c>podman stop</c> kills the container of a job, so that one cannot exit with 0.</remarks>
     public static bool TellsWhyItEnded(SwarmTask task, Node? node) =>
         task.Spec?.Container is null || node is null
-        || (node.Supports(Feature.StopDetection) && (task.JobIteration is not null || !NodeTraits.HasPodman4(node.Description)));
+        || (node.Supports(Feature.StopDetection) && (IsKilledByPodmanStop(task) || !NodeTraits.HasPodman4(node.Description)));
+
+    /// <summary>On Podman 4, <c>podman stop</c> kills the container of such a task, so that it cannot exit with 0.</summary>
+    public static bool IsKilledByPodmanStop(SwarmTask task) => task.JobIteration is not null && SkepLabels.Of(task)[SkepLabels.Run] is null;
 
     internal static bool IsFailure(SwarmTask task) => task.Status?.State is TaskState.Failed or TaskState.Rejected;
 

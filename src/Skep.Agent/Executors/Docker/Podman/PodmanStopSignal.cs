@@ -1,5 +1,5 @@
 using Docker.DotNet.Models;
-using Skep.Specs.Labels;
+using Skep.Specs.Convergence;
 
 namespace Skep.Agent.Executors.Docker.Podman;
 
@@ -15,8 +15,7 @@ internal static class PodmanStopSignal
     /// <returns>Whether the request was changed, and the container must be created again.</returns>
     public static bool MoveToLabel(SwarmTask task, CreateContainerParameters request, ContainerInspectResponse container)
     {
-        bool isOneOff = SkepLabels.Of(task)[SkepLabels.Run] is not null;
-        if (task.JobIteration is null || isOneOff || FindIn(container) is not null)
+        if (!ProgressView.IsKilledByPodmanStop(task) || FindIn(container) is not null)
         {
             return false;
         }

@@ -39,7 +39,8 @@ public sealed class The_shop_of_the_latest_release(ITestOutputHelper output)
 
     private static async Task<string[]> TasksAsync(LanCluster c)
     {
-        var tasks = await Task.WhenAll(c.Skep.RunsAsync("shop_web", 2), c.Skep.RunsAsync("shop_worker", 2), c.Skep.RunsAsync("shop_db", 1));
+        IReadOnlyList<SwarmTask>[] tasks =
+            await Task.WhenAll(c.Skep.RunsAsync("shop_web", 2), c.Skep.RunsAsync("shop_worker", 2), c.Skep.RunsAsync("shop_db", 1));
         return [.. tasks.SelectMany(static ofService => ofService).Select(static task => task.Id).Order()];
     }
 }

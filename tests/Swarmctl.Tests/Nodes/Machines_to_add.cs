@@ -65,6 +65,33 @@ public sealed class Machines_to_add : IDisposable
         Assert.Contains(step, SshFailure.Explain(new("web-1", "ann", 2222), errors.Split('\n')), StringComparison.Ordinal);
 
     [Fact]
+    public void The_progress_has_the_steps_of_the_installation_without_its_advice()
+    {
+        List<string> progress = [];
+        var output = new InstallOutput(new("ssh://web-1", machine => progress.Add(machine.Text)));
+        string[] lines =
+        [
+            "Welcome", "", MachineScripts.Extracted, "service   swarmd is running", "", "This machine is a manager. Try it:",
+            "  sudo swarmd install --join-token SWMTKN-1-abc-def", MachineScripts.Installed, "its certificate",
+        ];
+
+        Array.ForEach(lines, output.Read);
+
+        Assert.Equal(["installing", "installing: service   swarmd is running"], progress);
+        Assert.Equal("its certificate\n", output.Certificate);
+    }
+
+    [Fact]
+    public void An_error_never_shows_a_join_token()
+    {
+        var machine = new AddedMachine("ssh://web-1", static _ => { });
+
+        machine.End(MachineOutcome.Failed, "line 2: join-token = \"SWMTKN-1-3fnuh-9qw0b\" is invalid");
+
+        Assert.Equal("line 2: join-token = \"SWMTKN-…\" is invalid", machine.Text);
+    }
+
+    [Fact]
     public async Task Any_shell_reads_the_scripts_alike()
     {
         string line = MachineScripts.Look("/it's/here");

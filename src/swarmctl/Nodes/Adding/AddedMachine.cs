@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Swarmctl.Nodes.Adding;
 
 /// <summary>The outcome of adding a machine.</summary>
@@ -19,7 +21,7 @@ internal enum MachineOutcome
 /// <summary>A machine to add, with its progress.</summary>
 /// <param name="address">As the user named it.</param>
 /// <param name="changed">Called after each change.</param>
-internal sealed class AddedMachine(string address, Action<AddedMachine> changed)
+internal sealed partial class AddedMachine(string address, Action<AddedMachine> changed)
 {
     public string Address => address;
 
@@ -40,7 +42,11 @@ internal sealed class AddedMachine(string address, Action<AddedMachine> changed)
     /// <summary>Reports the result.</summary>
     public void End(MachineOutcome outcome, string text)
     {
-        (Outcome, Text) = (outcome, text);
+        // The text may quote the machine, and ends up in logs.
+        (Outcome, Text) = (outcome, JoinToken().Replace(text, "SWMTKN-…"));
         changed(this);
     }
+
+    [GeneratedRegex("SWMTKN-[0-9]+-[0-9a-z-]+")]
+    private static partial Regex JoinToken();
 }

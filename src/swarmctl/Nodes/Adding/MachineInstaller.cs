@@ -18,7 +18,6 @@ internal sealed class MachineInstaller(
     Session s, JoinOffer offer, List<PackageCopy> packages, string? hostname, bool asManager, IReadOnlyList<string> flags)
 {
     private const int PieceBytes = 128 * 1024;
-    private const string CheckFailed = "ERROR ";
     private const string Error = "Error: ";
 
     // A node registers shortly after swarmd serves; a manager first catches up with the log.
@@ -118,9 +117,7 @@ internal sealed class MachineInstaller(
         machine.Report($"uploading the package ({ByteSizes.Format(package.Description.SizeBytes)})");
         byte[] settings = MachineScripts.Settings(
             ("join-addr", offer.Addresses[0]), ("join-token", offer.Token), ("hostname", hostname));
-        string? last = null;
-        var problems = new List<string>();
-        var certificate = new StringBuilder();
+        var output = new InstallOutput(machine);
         SshResult result = await SshCommand.RunAsync(
             where,
             MachineScripts.Install(settings.Length, _stateDirectory, report.NeedsSudo, flags),
@@ -129,29 +126,13 @@ internal sealed class MachineInstaller(
                 await input.WriteAsync(settings, ct);
                 await SendAsync(archive, input, machine, ct);
             },
-            line =>
-            {
-                if (last == MachineScripts.Installed)
-                {
-                    certificate.Append(line).Append('\n');
-                    return;
-                }
-                last = line;
-                if (line.StartsWith(CheckFailed, StringComparison.Ordinal))
-                {
-                    problems.Add(line[CheckFailed.Length..]);
-                }
-                if (line != MachineScripts.Installed)
-                {
-                    machine.Report(line == MachineScripts.Extracted ? "installing" : "installing: " + Output.OneLine.Of(line));
-                }
-            },
+            output.Read,
             ct);
         if (result.ExitCode != 0)
         {
-            throw new UserException(WhyNotInstalled(result, problems, hasPackage: last is not null));
+            throw new UserException(WhyNotInstalled(result, output.Problems, output.HasPackage));
         }
-        return NodeOnMachine.In(certificate.ToString())?.NodeId ?? throw new UserException(
+        return NodeOnMachine.In(output.Certificate)?.NodeId ?? throw new UserException(
             $"it is installed, but has no certificate in {_stateDirectory}; check its log: ssh {where} journalctl -u swarmd");
     }
 

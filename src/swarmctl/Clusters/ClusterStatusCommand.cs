@@ -60,6 +60,10 @@ internal static class ClusterStatusCommand
             s.Output.WriteLine(
                 $"{NameOf(status, status.AnsweredBy)}, the responding manager, has no leader: this is its last known state");
         }
+        if (status is { HasQuorum: true, MayBeStale: false })
+        {
+            await SinglePointsSection.WriteAsync(s, ct);
+        }
         if (status.Workload is { } workload)
         {
             WorkloadSection.Write(s.Output, workload);

@@ -25,9 +25,13 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
     /// <summary>Whether the managers have responded.</summary>
     public bool HasManagers { get; private set; }
 
+    /// <summary>What the managers know of the brokers; empty until they have responded.</summary>
+    public IReadOnlyList<BrokerState> Brokers { get; private set; } = [];
+
     public async Task<List<string>> FindAsync(CancellationToken ct)
     {
         TopicMoves moves = await QueryManagersAsync(ct);
+        Brokers = moves.Brokers;
         await QueryBrokersAsync(ct);
 
         // Replicas that are not in sync are listed below, with their lag.
@@ -101,7 +105,9 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
             }
             catch (IOException e)
             {
-                _problems.Add($"Broker {broker} is reported as alive, but this client cannot reach it: {e.Message.TrimEnd('.')}.");
+                // Without the managers, nobody knows whether it is alive.
+                string problem = HasManagers ? "is reported as alive, but this client cannot reach it" : "does not respond either";
+                _problems.Add($"Broker {broker} {problem}: {e.Message.TrimEnd('.')}.");
                 if (++silent == MaxSilentBrokers)
                 {
                     return;

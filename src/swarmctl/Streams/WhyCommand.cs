@@ -37,6 +37,10 @@ internal static class WhyCommand
             return;
         }
         reasons.ForEach(run.Output.WriteLine);
+        if (isTopic && SingleReplicas.Note(known.Topics[0], topic.Brokers) is { } note)
+        {
+            run.Output.WriteLine(note);
+        }
     }
 
     /// <summary>Adds the topic's problems, if it has any.</summary>

@@ -52,6 +52,15 @@ public sealed class Reasons_about_a_topic : IDisposable
     }
 
     [Fact]
+    public async Task Call_no_broker_alive_without_the_managers()
+    {
+        _broker.OnRequest = static key =>
+            _ = key is ApiKeys.ListPartitionReassignments or ApiKeys.DescribeLogDirs ? throw new IOException("the connection closes") : 0;
+
+        Assert.Contains("Broker 1 does not respond either", await RunAsync("why", "orders"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Follow_from_the_metadata_when_the_managers_are_too_old_to_have_findings()
     {
         _managers.IsExplained = false;
@@ -82,6 +91,30 @@ public sealed class Reasons_about_a_topic : IDisposable
             [new() { Id = 1, Standing = "Drained", IsAlive = true }, new() { Id = 2, Standing = "Active", IsAlive = isOtherAlive }];
 
         Assert.Contains($"on broker 1, which is drained. {reason}", await RunAsync("why", "orders"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(4, "To add more: swarmctl streams reassign orders --to 1,4,3\n")]
+    [InlineData(1, "(sudo swarmd install --streams 9092), and run: swarmctl streams reassign orders --to BROKER,...\n")]
+    public async Task Are_followed_by_a_note_on_a_single_replica_except_in_JSON(int brokers, string advice)
+    {
+        _managers.Brokers =
+            [.. Enumerable.Range(0, brokers).Select(i => new BrokerState { Id = brokers - i, Standing = "Active", IsAlive = true })];
+
+        string output = await RunAsync("why", "orders");
+
+        Assert.StartsWith(AllIsWell + "Note: topic orders has one replica", output, StringComparison.Ordinal);
+        Assert.EndsWith(advice, output, StringComparison.Ordinal);
+        Assert.DoesNotContain("one replica", await RunAsync("why", "orders", "--format", "json"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Do_not_advise_more_replicas_without_a_leader_to_copy_from()
+    {
+        _partition.HasLeader = false;
+        _managers.Brokers = [new() { Id = 1, Standing = "Active" }, new() { Id = 2, Standing = "Active", IsAlive = true }];
+
+        Assert.DoesNotContain("To add more", await RunAsync("why", "orders"), StringComparison.Ordinal);
     }
 
     private async Task<string> RunAsync(params string[] args)

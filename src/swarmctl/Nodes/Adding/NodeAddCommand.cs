@@ -92,6 +92,10 @@ internal static class NodeAddCommand
             await ShowAsync(s, all, adding);
         }
         await adding;
+        if (!s.Json && all.Exists(static m => m.Outcome != MachineOutcome.Failed))
+        {
+            await SinglePointsSection.WriteAsync(s, ct);
+        }
         Conclude(s, all);
     }
 

@@ -1,12 +1,15 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf;
 using Grpc.Core;
+using Skep.Api;
 using Skep.Manager.Tests.Support;
 
 namespace Skep.Manager.Tests.Dispatch;
 
 public sealed class SessionTests
 {
+    private static NodeDescription SkepNode => new() { Engine = new() { Labels = { [SkepMark.EngineLabel] = SkepMark.Version } } };
+
     [Fact]
     public async Task A_node_that_registers_is_ready_with_its_description_and_its_address()
     {
@@ -18,6 +21,22 @@ public sealed class SessionTests
         Assert.Equal(NodeStatus.Types.State.Ready, f.Node("n1").Status.State);
         Assert.Equal("10.0.0.7", f.Node("n1").Status.Addr);
         Assert.Equal("host-1", f.Node("n1").Description.Hostname);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1:40000", "192.0.2.2:4242", "192.0.2.2")]
+    [InlineData("[::1]:40000", "[2001:db8::2]:4242", "2001:db8::2")]
+    [InlineData("127.0.0.1:40000", "0.0.0.0:4242", "127.0.0.1")]
+    [InlineData("10.0.0.7:40000", "192.0.2.2:4242", "10.0.0.7")]
+    public async Task A_manager_whose_agent_connects_over_the_loopback_has_its_advertised_address(
+        string source, string advertised, string address)
+    {
+        await using DispatchFixture f = await DispatchFixture.StartedAsync();
+        await f.Store.UpdateAsync(tx => tx.Create(new Node { Id = "m2", ManagerStatus = new() { Addr = advertised } }));
+
+        await f.OpenSession("m2", new() { Description = SkepNode }, remote: source).FirstAsync("registration");
+
+        Assert.Equal(address, f.Node("m2").Status.Addr);
     }
 
     [Fact]

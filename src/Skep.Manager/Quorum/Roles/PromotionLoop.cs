@@ -173,7 +173,7 @@ public sealed partial class PromotionLoop(
                     LogStep(Logger, role.Why);
                     break;
                 case RoleStep.NoteManager note:
-                    await store.UpdateAsync(tx => Update(tx, note.NodeId, node => node.ManagerStatus = note.Status?.Clone()), ct);
+                    await store.UpdateAsync(tx => Update(tx, note.NodeId, node => Note(node, note.Status)), ct);
                     break;
                 default:
                     throw new InvalidOperationException($"unknown step: {step}");
@@ -203,6 +203,14 @@ public sealed partial class PromotionLoop(
             _lastRefusal = why;
             LogRefused(Logger, why);
         }
+    }
+
+    private static void Note(Node node, ManagerStatus? status)
+    {
+        node.ManagerStatus = status?.Clone();
+
+        // A new manager's agent may have registered already.
+        NodeAddress.ReplaceLoopback(node);
     }
 
     private static void Update(WriteTransaction tx, string nodeId, Action<Node> change)

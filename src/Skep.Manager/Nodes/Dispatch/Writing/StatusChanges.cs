@@ -67,6 +67,7 @@ internal static class StatusChanges
         changed.Status.State = NodeStatus.Types.State.Ready;
         changed.Status.Message = "";
         changed.Status.Addr = address ?? changed.Status.Addr;
+        NodeAddress.ReplaceLoopback(changed);
         changed.Description = description ?? changed.Description;
         return changed.Equals(node) ? null : changed;
     }

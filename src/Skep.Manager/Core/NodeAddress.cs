@@ -1,0 +1,22 @@
+using System.Net;
+using Docker.Swarmkit.V1;
+
+namespace Skep.Manager;
+
+/// <summary>A node's <c>Status.Addr</c>, which is the source address of its session.</summary>
+internal static class NodeAddress
+{
+    /// <summary>
+    /// Gives a manager its advertised address instead of the loopback, over which its agent may reach it. Service discovery and
+    /// <c>node.ip</c> need an address that other machines can reach, and that does not change with the session.
+    /// </summary>
+    public static void ReplaceLoopback(Node node)
+    {
+        if (IPAddress.TryParse(node.Status?.Addr, out IPAddress? source) && IPAddress.IsLoopback(source)
+            && IPEndPoint.TryParse(node.ManagerStatus?.Addr ?? "", out IPEndPoint? advertised)
+            && !advertised.Address.Equals(IPAddress.Any) && !advertised.Address.Equals(IPAddress.IPv6Any))
+        {
+            node.Status!.Addr = advertised.Address.ToString();
+        }
+    }
+}

@@ -52,6 +52,21 @@ internal sealed class MasterSite
         }
     }
 
+    // The leader cannot share this manager's port on one machine, so its address is another machine's loopback, and leads back here.
+    private void RefuseRedirectLoop(OffersLeader leader)
+    {
+        if (IPEndPoint.TryParse(leader.Address ?? "", out IPEndPoint? target) && IPAddress.IsLoopback(target.Address) && ListensOn(target))
+        {
+            throw new CallRefusedException(
+                503,
+                $"the leader serves frameworks only on the loopback of its own machine: set --offers 0.0.0.0:{target.Port} --offers-tls "
+                + "on all managers");
+        }
+    }
+
+    private bool ListensOn(IPEndPoint address) => _options.Listen is { } listen && listen.Port == address.Port
+        && (listen.Address.Equals(address.Address) || listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any));
+
     // Mesos matches the beginning of a path, and clients rely on it.
     private Task RouteAsync(HttpContext http)
     {
@@ -64,6 +79,8 @@ internal sealed class MasterSite
         OffersLeader leader = _options.Leader();
         if (!leader.IsSelf || path is ["redirect", ..])
         {
+            RefuseRedirectLoop(leader);
+
             // Clients read this form in four different ways, and all of them accept it.
             string address = leader.IsSelf
                 ? http.Request.Host.ToUriComponent()

@@ -87,6 +87,20 @@ public sealed class Calls_of_frameworks() : ServedCluster(asksForLogins: false)
         Assert.Equal((503, 200), (await StatusAsync(Scheduler, SubscribeCall()), await StatusAsync("/health")));
     }
 
+    [Fact]
+    public async Task Are_not_sent_back_to_the_same_manager_by_a_leader_on_the_loopback_of_another_machine()
+    {
+        Leader = new(IsSelf: false, $"127.0.0.1:{Port}");
+        HttpResponseMessage answer = await SendAsync(Scheduler, SubscribeCall());
+
+        Assert.Equal(503, (int)answer.StatusCode);
+        Assert.Contains($"--offers 0.0.0.0:{Port} --offers-tls", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+
+        // Managers on one machine have different ports.
+        Leader = new(IsSelf: false, $"127.0.0.1:{Port - 1}");
+        Assert.Equal(307, await StatusAsync(Scheduler, SubscribeCall()));
+    }
+
     [Theory]
     [InlineData("/master/mesos.scheduler.Call", "v0 protocol")]
     [InlineData("/api/v1/executor", "custom executors")]

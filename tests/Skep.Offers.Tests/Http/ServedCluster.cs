@@ -25,6 +25,8 @@ public abstract class ServedCluster(bool asksForLogins) : IAsyncLifetime
 
     protected OffersLeader Leader { get; set; } = new(IsSelf: true);
 
+    protected int Port => _http.BaseAddress!.Port;
+
     protected bool HasRestrictedUsers { get; set; }
 
     public async ValueTask InitializeAsync()

@@ -47,6 +47,10 @@ public static class TaskErrors
         StoppedThroughEngine = "the container was stopped through its engine, or by a restart of the engine",
         ProbablyStopped = "the container has ended while its engine was down, and has probably been stopped with it";
 
+    /// <summary>The limits of a process task, as its rejection names them.</summary>
+    public const string MemoryLimit = "resources.limits.memory_bytes", CpuLimit = "resources.limits.nano_cpus", PidsLimit = "pids_limit";
+
+    private const string CannotSetLimit = ": this node cannot set this limit: ";
     private const string NotResponding = " is not responding: ";
     private const string StartTimeoutPrefix = "the start timed out: ";
     private const string ExitPrefix = "task: non-zero exit";
@@ -71,6 +75,10 @@ public static class TaskErrors
     public static string StartTimeout(string lastError) => StartTimeoutPrefix + lastError;
 
     public static bool IsStartTimeout(string error) => error.StartsWith(StartTimeoutPrefix, StringComparison.Ordinal);
+
+    public static string UnsupportedLimit(string limit, string reason) => limit + CannotSetLimit + reason;
+
+    public static bool IsUnsupportedLimit(string error, string limit) => error.Contains(limit + CannotSetLimit, StringComparison.Ordinal);
 
     public static bool IsMachineShutdown(TaskStatus? status) => status?.Message == MachineShutdown;
 

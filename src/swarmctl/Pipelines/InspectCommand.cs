@@ -67,6 +67,7 @@ internal static class InspectCommand
         var table = TabText.ForObject();
         DefinitionText.Write(table, definition);
         table.Line($"Tasks\t: {ServiceCount.Of(pipeline.Service, tasks, down)}")
+            .LineIf("Problem", WhyNotRunning(definition.Name, tasks, down))
             .Line($"Delivery\t: {(isExactlyOnce ? "exactly once" : "at least once")}")
             .Line($"Lag\t: {lags.Sum(static l => l.Lag):N0} records{(passed is null ? ", including the open window" : "")}")
             .LineIf("Records", passed is { } total ? PassingProgress.Summary(total) : null)
@@ -82,6 +83,18 @@ internal static class InspectCommand
         {
             s.Output.WriteLine($"  {KeyText.Printable(property.Name)}: {KeyText.Printable(property.Value.ToString())}");
         }
+    }
+
+    /// <returns>null if a task is running.</returns>
+    internal static string? WhyNotRunning(string name, IReadOnlyList<SwarmTask> tasks, DownNodes down)
+    {
+        if (tasks.Any(down.IsRunning))
+        {
+            return null;
+        }
+        SwarmTask? failed = tasks.Where(static t => t.Status is { Err.Length: > 0 }).MaxBy(static t => t.Meta?.CreatedAt);
+        string cause = failed is null ? "" : $" (last error: {OneLine.Of(failed.Status.Err)})";
+        return $"no task is running{cause}; see swarmctl pipeline why {name}";
     }
 
     private static void WriteNumber(Utf8JsonWriter writer, string name, double? value)

@@ -53,8 +53,10 @@ internal static class RunningTask
             }
         }
 
-        // A task that is not running is looked up as in 'task inspect', so that the error can report its state.
-        SwarmTask other = await s.TaskAsync(input, ct);
+        // The error reports the state of a task that is not running: a service's newest, or the one that 'task inspect' finds.
+        var ofService = new ListTasksRequest { Filters = new() { NamePrefixes = { input + "." } } };
+        ListTasksResponse others = await s.Control.ListTasksAsync(ofService, cancellationToken: ct);
+        SwarmTask other = others.Tasks.MaxBy(static t => t.Meta?.CreatedAt) ?? await s.TaskAsync(input, ct);
         throw new UserException(
             $"task {input} is not running: it is {WireNames.Of(other.Status?.State ?? default)}; see 'swarmctl task why {other.Id}'");
     }

@@ -128,6 +128,8 @@ public sealed class FakeControl : Control.ControlBase
         {
             Tasks = {
                 Filter(Tasks, x => x.Id, x => $"{x.ServiceAnnotations?.Name}.{x.Slot}", request.Filters?.IdPrefixes, request.Filters?.Names)
+                    .Where(x => request.Filters?.NamePrefixes is not { Count: > 0 } prefixes
+                        || prefixes.Any(p => $"{x.ServiceAnnotations?.Name}.{x.Slot}.{x.Id}".StartsWith(p, StringComparison.Ordinal)))
                     .Where(x => request.Filters?.ServiceIds is not { Count: > 0 } ids || ids.Contains(x.ServiceId))
                     .Where(x => request.Filters?.NodeIds is not { Count: > 0 } ids || ids.Contains(x.NodeId))
                     .Where(x => request.Filters?.DesiredStates is not { Count: > 0 } states || states.Contains(x.DesiredState))

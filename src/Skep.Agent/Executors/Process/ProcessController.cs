@@ -39,14 +39,14 @@ internal sealed class ProcessController : IController, IExecController, IReachab
         Welcome welcome = await SupervisorErrors.TranslateAsync(() => _supervisor.WelcomeAsync(ct));
         foreach ((string field, bool requested, bool can) in ((string, bool, bool)[])
         [
-            ("resources.limits.memory_bytes", request.MemoryBytes > 0, welcome.MemoryLimits),
-            ("resources.limits.nano_cpus", request.NanoCpus > 0, welcome.CpuLimits),
-            ("pids_limit", request.Pids > 0, welcome.PidLimits),
+            (TaskErrors.MemoryLimit, request.MemoryBytes > 0, welcome.MemoryLimits),
+            (TaskErrors.CpuLimit, request.NanoCpus > 0, welcome.CpuLimits),
+            (TaskErrors.PidsLimit, request.Pids > 0, welcome.PidLimits),
         ])
         {
             if (requested && !can)
             {
-                throw new TaskRejectedException($"{field}: this node cannot set this limit: cgroups {welcome.CgroupText}");
+                throw new TaskRejectedException(TaskErrors.UnsupportedLimit(field, $"cgroups {welcome.CgroupText}"));
             }
         }
     }

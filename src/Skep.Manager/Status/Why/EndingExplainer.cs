@@ -39,6 +39,9 @@ internal static class EndingExplainer
                 {
                     _ when TaskErrors.NeedsEngineRestart(text) => $"Restart the container engine on {where}.",
                     _ when TaskErrors.IsDiskFull(text) => $"Free disk space on {where}.",
+                    _ when TaskErrors.IsUnsupportedLimit(text, TaskErrors.MemoryLimit) => LimitRemedy("--memory-limit", where, serviceName),
+                    _ when TaskErrors.IsUnsupportedLimit(text, TaskErrors.CpuLimit) => LimitRemedy("--cpu-limit", where, serviceName),
+                    _ when TaskErrors.IsUnsupportedLimit(text, TaskErrors.PidsLimit) => LimitRemedy("--limit-pids", where, serviceName),
                     _ when task.Spec?.Container?.Mounts.Any(static mount => mount.Type == Mount.Types.Type.Bind) == true =>
                         $"If a bound path is missing on {where}, copy or create it there. Otherwise correct the service spec with "
                         + "swarmctl service update.",
@@ -101,6 +104,9 @@ internal static class EndingExplainer
         ? $"Raise its memory limit of {AmountText.Size(task.Spec.Resources.Limits.MemoryBytes)}: "
             + $"swarmctl service update {serviceName} --memory-limit {FlagValue(higher)}"
         : $"It has no memory limit, so {where} ran out of memory. Set --memory-reservation to what it needs, or limit other services.";
+
+    private static string LimitRemedy(string flag, string where, string serviceName) =>
+        $"Let swarmd manage cgroups on {where}, or remove the limit: swarmctl service update {serviceName} {flag} 0";
 
     private static string StartRemedy(string text, string where)
     {

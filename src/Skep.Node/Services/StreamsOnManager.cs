@@ -41,6 +41,7 @@ internal sealed class StreamsOnManager : IManagerService
         {
             LevelOfManagers = new ManagerLevels(node.Store).Lowest,
             IsAllowedAsBroker = id => IsAllowedAsBroker(node.Store.Store, id),
+            FindNode = id => node.Store.Store.Read(view => view.Get<Docker.Swarmkit.V1.Node>(id)),
             NameOfNode = id => NameOf(node.Store.Store, id),
         };
         _metrics = new ManagerMetrics(

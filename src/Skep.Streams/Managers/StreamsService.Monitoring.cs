@@ -16,6 +16,9 @@ public sealed partial class StreamsService
     /// <summary>Returns the name of a node by its id.</summary>
     public Func<string, string> NameOfNode { get; init; } = static id => id;
 
+    /// <summary>Returns a node by its id; null if it is not in the cluster.</summary>
+    public Func<string, Docker.Swarmkit.V1.Node?> FindNode { get; init; } = static _ => new();
+
     /// <summary>Set by the controller of mirrors; see <see cref="StreamsFindings.OfMirrors"/>.</summary>
     internal Func<Topic?, IEnumerable<(string Kind, string Text)>> MirrorFindings { get; set; } = static _ => [];
 
@@ -27,6 +30,7 @@ public sealed partial class StreamsService
     internal StreamsFindings Findings() => new(Metadata, IsLeading ? ReportedFaults : null, NameOfNode)
     {
         Refusals = _refused.Current(Now),
+        FindNode = FindNode,
         OfMirrors = MirrorFindings,
         OfTransactions = topic => TransactionFindings.Of(Transactions.InProgress(), Metadata, topic, Transactions.NowMs),
     };

@@ -11,9 +11,15 @@ internal static class PartitionTexts
     public static string Of(StreamsMetadata metadata, Topic topic, int index)
     {
         PartitionState state = topic.Partitions[index];
+        if (state.Leader == PartitionState.NoLeader && topic.IsReplaced)
+        {
+            return "has no leader. A restore has replaced this topic, so unless you need its earlier records, delete it: "
+                + $"swarmctl streams delete {topic.Name}";
+        }
+
         if (state.Leader == PartitionState.NoLeader)
         {
-            return $"has no leader: {WhoCanLead(metadata, state)} {Unclean(metadata, topic, index)}{IfLost(metadata, topic, index)}";
+            return $"has no leader: {WhoCanLead(metadata, state)} {LastResort(metadata, topic, index)}";
         }
 
         int[] missing = [.. (state.IsMoving ? state.Before : state.Replicas).Except(state.InSync)];
@@ -71,6 +77,13 @@ internal static class PartitionTexts
         return steps.Count == 0 ? "as soon as they have reported." : $"once all of them are up: {string.Join(", and ", steps)}.";
     }
 
+    private static string LastResort(StreamsMetadata metadata, Topic topic, int index) =>
+        topic.Partitions[index] is { Replicas.Length: 1 } state && NeedsStart(metadata, state)
+            ? "There is no other replica. If that machine is lost, restore a backup with swarmctl streams restore --replace. Without a "
+                + "backup, assign the partition to another broker with swarmctl streams reassign, and start it empty: "
+                + $"swarmctl streams elect {topic.Name} --partition {index} --unclean"
+            : Unclean(metadata, topic, index) + IfLost(metadata, topic, index);
+
     private static string Unclean(StreamsMetadata metadata, Topic topic, int index) =>
         $"As a last resort, {(NeedsStart(metadata, topic.Partitions[index]) ? "start any broker with a replica, and " : "")}elect "
         + (metadata.Level >= StreamsLevel.Second ? "the live replica with the longest log" : "the first live replica")
@@ -78,7 +91,8 @@ internal static class PartitionTexts
 
     private static string IfLost(StreamsMetadata metadata, Topic topic, int index) => topic.Partitions[index].Replicas.Any(metadata.IsAlive)
         ? ""
-        : ". If those machines are lost, first assign the partition to other brokers with swarmctl streams reassign; it then starts empty";
+        : ". If those machines are lost, restore a backup with swarmctl streams restore --replace. Without a backup, assign the partition "
+            + "to other brokers with swarmctl streams reassign before that election; it then starts empty";
 
     private static bool NeedsStart(StreamsMetadata metadata, PartitionState state) =>
         !state.Replicas.Any(metadata.IsAlive) && !state.Replicas.All(id => IsRemoved(metadata, id));

@@ -1,3 +1,5 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Streams.Metadata;
 using Skep.V1;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
@@ -21,6 +23,9 @@ internal sealed class StreamsFindings(
 
     /// <summary>Why the managers refuse the brokers of some nodes, by node ID.</summary>
     public Dictionary<string, string> Refusals { get; init; } = [];
+
+    /// <summary>Returns a node by its ID; null if it is not in the cluster.</summary>
+    public Func<string, Node?> FindNode { get; init; } = static _ => new();
 
     /// <summary>The counts of the whole cluster, and a few findings of each kind.</summary>
     public StreamsStatus OfCluster()
@@ -117,11 +122,35 @@ internal sealed class StreamsFindings(
         .Where(b => ClusterCounts.IsUnreachable(b) && !Has(b.Id, Kind.DiskFailed))
         .Select(b => new Found("unreachable_broker", () => WhyUnreachable(b)) { Broker = b.Id });
 
-    private string WhyUnreachable(Broker broker) => Refusals.TryGetValue(broker.NodeId, out string? reason)
-        ? $"Broker {NameOf(broker)} is refused by the managers: {reason}"
-        : $"Broker {NameOf(broker)} does not respond{(broker.Standing == BrokerStanding.Lost ? " and is presumed lost" : "")}. Check that "
-            + "swarmd runs there and reaches the managers. If the node is permanently gone, remove it: "
-            + $"swarmctl node rm --force {broker.NodeId}";
+    private string WhyUnreachable(Broker broker)
+    {
+        if (Refusals.TryGetValue(broker.NodeId, out string? reason))
+        {
+            return $"Broker {NameOf(broker)} is refused by the managers: {reason}";
+        }
+
+        // As after a restore, until the broker is marked as removed.
+        if (FindNode(broker.NodeId) is not { } node)
+        {
+            return $"Broker {NameOf(broker)} does not respond, and its node is no longer in the cluster. If the machine still has the "
+                + "records, join it with a new state directory and its previous --streams-dir.";
+        }
+
+        if (node is { Status.State: NodeStatus.Types.State.Ready, Description.Engine: { } engine }
+            && !engine.Labels.ContainsKey(StreamsLabel.OfNode))
+        {
+            return $"Broker {NameOf(broker)} does not respond, because its node runs without --streams. Set that flag there again, as in: "
+                + "sudo swarmd install --streams 9092";
+        }
+
+        string lost = broker.Standing == BrokerStanding.Lost ? " and is presumed lost" : "";
+        string advice = NodeTraits.IsShuttingDown(node.Description)
+            ? "Its machine was shut down: start it, or wait for its reboot."
+            : "Check that swarmd runs there and reaches the managers.";
+        string demotion = node.Role == NodeRole.Manager ? $"swarmctl node demote {broker.NodeId}, and then " : "";
+        return $"Broker {NameOf(broker)} does not respond{lost}. {advice} If the node is permanently gone, remove it: "
+            + $"{demotion}swarmctl node rm --force {broker.NodeId}";
+    }
 
     private IEnumerable<Found> Unregistered() => Refusals.Keys
         .Except(metadata.Brokers.Values.Select(static b => b.NodeId)).Order(StringComparer.Ordinal)

@@ -44,6 +44,16 @@ public sealed class Explanations_of_routes
     }
 
     [Fact]
+    public void Say_that_the_machine_of_a_router_was_shut_down()
+    {
+        _c.StartRouter();
+        _c.Routers.Clear();
+        _c.Store.Change<Node>("n1", static n => n.Description.Engine.Labels[NodeTraits.ShutdownLabel] = "yes");
+
+        Assert.Contains("its machine was shut down", Assert.Single(_c.StatusProblems()));
+    }
+
+    [Fact]
     public void Name_an_unknown_middleware_in_why_the_status_the_log_and_the_metric_only_once_there_is_a_router()
     {
         _c.Add("web", null, Traefik("Host(`a.test`)", "traefik.http.routers.r.middlewares=login"));

@@ -1,3 +1,5 @@
+using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Streams.Metadata;
 using Skep.Streams.Monitoring;
 using Skep.Streams.Replication;
@@ -160,6 +162,46 @@ public sealed class Findings_about_streams
         string text = Of(state).OfTopic(state.Find("orders")!).Single(static f => f.Kind == "offline").Text;
 
         Assert.Contains("start broker 2, and join each removed node (broker 3) with a new state directory", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_advice_for_a_silent_broker_fits_its_node()
+    {
+        _managers.Miss(4);
+        string AdviceFor(Node? node) => new StreamsFindings(_managers.State, _reports.GetValueOrDefault, static id => id)
+        {
+            FindNode = _ => node,
+        }.OfCluster().Findings[0].Text;
+        var shutDown = new Node { Description = new() { Engine = new() { Labels = { [NodeTraits.ShutdownLabel] = "yes" } } } };
+        var withoutFlag = new Node { Status = new() { State = NodeStatus.Types.State.Ready }, Description = new() { Engine = new() } };
+
+        Assert.EndsWith("remove it: swarmctl node rm --force node 4", AdviceFor(new()), StringComparison.Ordinal);
+        Assert.Contains("swarmctl node demote node 4, and then", AdviceFor(new() { Role = NodeRole.Manager }), StringComparison.Ordinal);
+        Assert.Contains("Its machine was shut down: start it", AdviceFor(shutDown), StringComparison.Ordinal);
+        Assert.EndsWith("sudo swarmd install --streams 9092", AdviceFor(withoutFlag), StringComparison.Ordinal);
+        Assert.DoesNotContain("node rm", AdviceFor(null), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_offline_topic_is_to_be_restored_and_the_replaced_one_to_be_deleted()
+    {
+        Array.ForEach([1, 2, 3], id => _managers.Miss(id));
+        Topic orders = _managers.State.Find("orders")!;
+        string AdviceFor(Topic topic) => Findings.OfTopic(topic).Single(static f => f.Kind == "offline").Text;
+
+        Assert.Contains("swarmctl streams restore --replace", AdviceFor(orders), StringComparison.Ordinal);
+        Assert.EndsWith("swarmctl streams delete orders", AdviceFor(orders with { IsReplaced = true }), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_partition_with_one_replica_has_no_other_broker_to_start()
+    {
+        _managers.Miss(4);
+
+        string text = About("other").Single(static f => f.Kind == "offline").Text;
+
+        Assert.Contains("Start it. There is no other replica. If that machine is lost, restore a backup", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("any broker with a replica", text, StringComparison.Ordinal);
     }
 
     [Fact]

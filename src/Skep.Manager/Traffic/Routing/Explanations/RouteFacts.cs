@@ -37,6 +37,7 @@ internal sealed record RouterFacts(Node Node, bool IsAllowed, RouterReport? Repo
     /// <summary>What is wrong with it, and the fix; null if nothing is.</summary>
     public string? Problem => this switch
     {
+        { Report: null } when NodeTraits.IsShuttingDown(Node.Description) => "its machine was shut down: start it, or wait for its reboot",
         { Report: null } when TaskFacts.IsUnreachable(Node) => "its node is down: start it, or remove the node",
         { IsAllowed: false } => $"it is a worker that is not allowed to route: run swarmctl node update {Name} --allow-router",
         { Report: null } => "it is not connected to the leader; if it runs, it serves its last known routes: check its log",

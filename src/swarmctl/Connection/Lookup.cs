@@ -1,12 +1,15 @@
 using Docker.Swarmkit.V1;
 using Google.Protobuf.Collections;
 using Grpc.Core;
+using Skep.Api;
 
 namespace Swarmctl.Connection;
 
 /// <summary>Finds an object by its full ID, its name, or an ID prefix, in this order.</summary>
 internal static class Lookup
 {
+    private const int MaxChoices = 5;
+
     public static Task<Cluster> ClusterAsync(this Session s, string input, CancellationToken ct) => FindAsync(
         "cluster", input,
         async () => (await s.Control.GetClusterAsync(new() { ClusterId = input }, cancellationToken: ct)).Cluster,
@@ -18,7 +21,8 @@ internal static class Lookup
         "node", input,
         async () => (await s.Control.GetNodeAsync(new() { NodeId = input }, cancellationToken: ct)).Node,
         async () => (await s.Control.ListNodesAsync(new() { Filters = new() { Names = { input } } }, cancellationToken: ct)).Nodes,
-        async () => (await s.Control.ListNodesAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Nodes);
+        async () => (await s.Control.ListNodesAsync(new() { Filters = new() { IdPrefixes = { input } } }, cancellationToken: ct)).Nodes,
+        static node => $"{node.Id} ({WireNames.Of(node.Status?.State ?? default)})");
 
     /// <summary>A machine that has rejoined shares its name with its former node, which is down. This finds the new one.</summary>
     public static async Task<Node> LiveNodeAsync(this Session s, string input, CancellationToken ct)
@@ -74,8 +78,10 @@ internal static class Lookup
         return [.. named.Tasks.OrderByDescending(static t => t.Meta?.CreatedAt).Take(1)];
     }
 
+    // Objects that can share a name have `describe`, which lists them in the error.
     private static async Task<T> FindAsync<T, TList>(
-        string what, string input, Func<Task<T>> byId, Func<Task<TList>> byName, Func<Task<TList>> byPrefix)
+        string what, string input, Func<Task<T>> byId, Func<Task<TList>> byName, Func<Task<TList>> byPrefix,
+        Func<T, string>? describe = null)
         where TList : IList<T>
     {
         if (input.Length == 0)
@@ -96,7 +102,10 @@ internal static class Lookup
         {
             1 => found[0],
             0 => throw new UserException($"{what} {input} not found"),
-            _ => throw new UserException($"{what} {input} is ambiguous ({found.Count} matches found)"),
+            _ => throw new UserException($"{what} {input} is ambiguous ({found.Count} matches found){Choices()}"),
         };
+
+        string Choices() =>
+            describe is null ? "" : $": specify an ID, such as {string.Join(" or ", found.Take(MaxChoices).Select(describe))}";
     }
 }

@@ -113,6 +113,15 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
     }
 
     [Fact]
+    public async Task Name_a_lost_node_by_its_ID_if_another_has_its_name()
+    {
+        Array.ForEach(_nodes[..2], node => Cluster.Change(node, static n => n.Description.Hostname = "twin"));
+        Cluster.Set(_nodes[0], NodeStatus.Types.State.Down);
+
+        Assert.EndsWith($"swarmctl node rm --force {_nodes[0]}", (await WhyAsync()).Mend);
+    }
+
+    [Fact]
     public async Task Are_not_to_be_restored_while_another_member_is_healthy()
     {
         Cluster.Set(_nodes[0], NodeStatus.Types.State.Down);
@@ -200,6 +209,22 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
         await RunAsync();
 
         Assert.Equal([3ul, 1ul, 2ul], Cluster.Running(Db).OrderBy(static task => task.CreatedAt()).Select(static task => task.Slot));
+    }
+
+    [Fact]
+    public async Task Are_updated_together_while_none_can_start()
+    {
+        // The old image is lost, and a new member becomes healthy only together with the others.
+        Cluster.MayEnter = (task, state) => task.Spec.ForceUpdate == 1
+            && (state != TaskState.Running || Cluster.Tasks(Db).Count(static other => other.Spec.ForceUpdate == 1) == 3);
+        Array.ForEach([1ul, 2ul, 3ul], slot => Report(slot, TaskErrors.Exit(1), TaskState.Failed));
+        await RunAsync();
+
+        Cluster.Update(static spec => spec.Task.ForceUpdate++, Db);
+        await RunAsync();
+
+        Assert.Equal(3, Cluster.Running(Db).Count(static task => task.Spec.ForceUpdate == 1));
+        Assert.Equal(UpdateStatus.Types.UpdateState.Completed, Cluster.Service(Db).UpdateStatus.State);
     }
 
     [Fact]

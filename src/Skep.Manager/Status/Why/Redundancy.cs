@@ -55,7 +55,7 @@ internal static class Redundancy
             return text with
             {
                 Summary = $"Its data lacks redundancy: {healthy} of {wanted} members are healthy. {text.Summary}",
-                Fix = down is null ? text.Fix : AdviceFor(down),
+                Fix = down is null ? text.Fix : AdviceFor(down, cluster),
             };
         }
     }
@@ -75,7 +75,7 @@ internal static class Redundancy
         }
         foreach (Reason reason in explanation.Reasons.Where(static r => r.Kind is Reason.Types.Kind.NoNode or Reason.Types.Kind.NodeDown))
         {
-            reason.Mend = AdviceFor(down);
+            reason.Mend = AdviceFor(down, cluster);
             foreach (FilterExplanation filter in reason.Filters)
             {
                 filter.Mend = reason.Mend;
@@ -113,13 +113,16 @@ internal static class Redundancy
     private static string AdviseLogs(ServiceDigest service) =>
         $"The members' logs say what they wait for: swarmctl service logs {service.Name}";
 
-    private static string AdviceFor(Node node)
+    private static string AdviceFor(Node node, WhySnapshot cluster)
     {
         string name = NodeNames.Of(node);
+
+        // A replacement often has the same name.
+        string target = cluster.Nodes.Count(other => NodeNames.Of(other) == name) > 1 ? node.Id : name;
         string replacement = node.Role == NodeRole.Manager
-            ? $"add another manager, and run swarmctl node demote {name}, and then"
+            ? $"add another manager, and run swarmctl node demote {target}, and then"
             : "add another one, and run";
-        return $"Start {name}. If the machine is lost, {replacement} swarmctl node rm --force {name}";
+        return $"Start {name}. If the machine is lost, {replacement} swarmctl node rm --force {target}";
     }
 
     private static Node? FindDownNode(IEnumerable<SwarmTask> tasks, WhySnapshot cluster) => tasks

@@ -21,4 +21,15 @@ internal static class MemberUpdates
         // A new leader does not know yet which nodes are down.
         bool IsKnownToBeHealthy(PlannedTask task) => IsHealthy(task) && plan.NodeOf(task)?.Status?.State == NodeStatus.Types.State.Ready;
     }
+
+    /// <summary>
+    /// The slots to update regardless of the parallelism: while no member is healthy, those whose task has not started. A new member may
+    /// become healthy only together with them, and they may be unable to start with the old spec.
+    /// </summary>
+    public static IEnumerable<Slot> FindUrgent(ServicePlan plan, IEnumerable<Slot> dirty, IEnumerable<Slot> all)
+    {
+        bool isDown = SkepLabels.Of(plan.Service).HasReplicatedVolumes
+            && !all.SelectMany(static slot => slot.Wanted).Any(task => task.Task.IsHealthy(plan.NodeOf(task)));
+        return isDown ? dirty.Where(static slot => !slot.Wanted.Any(Handover.HasStarted)) : [];
+    }
 }

@@ -103,6 +103,11 @@ internal sealed class Updater
             return;
         }
 
+        foreach (Slot slot in MemberUpdates.FindUrgent(plan, dirty, slots.Values).Where(slot => !_done.Contains(slot.Key)))
+        {
+            BeginSlot(plan, slot);
+        }
+
         // A slot that no node has capacity for may hold the update up for long, so it comes last.
         bool waitsForMember = false;
         foreach (Slot slot in _working.Count < _settings.Parallelism ? dirty.OrderBy(IsUnplaceable) : Enumerable.Empty<Slot>())
@@ -120,8 +125,7 @@ internal sealed class Updater
                 waitsForMember = true;
                 continue;
             }
-            _done.Add(slot.Key);
-            _working.Add(slot.Key, UpdatedSlot.Begin(plan, slot, _settings, _created));
+            BeginSlot(plan, slot);
         }
         if (waitsForMember)
         {
@@ -140,6 +144,12 @@ internal sealed class Updater
         or UpdateStatus.Types.UpdateState.RollbackCompleted;
 
     private static bool IsUnplaceable(Slot slot) => slot.Wanted.FirstOrDefault() is { Task: { NodeId: "", Status.Err.Length: > 0 } };
+
+    private void BeginSlot(ServicePlan plan, Slot slot)
+    {
+        _done.Add(slot.Key);
+        _working.Add(slot.Key, UpdatedSlot.Begin(plan, slot, _settings, _created));
+    }
 
     private void TakeOver(ServicePlan plan, Slot slot, PlannedTask task)
     {

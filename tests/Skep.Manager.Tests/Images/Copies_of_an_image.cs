@@ -85,6 +85,15 @@ public sealed class Copies_of_an_image : IDisposable
     }
 
     [Fact]
+    public async Task Of_a_package_are_built_again_after_a_restore()
+    {
+        await _cluster.PushAsync(Web, "catalog/redis:7.0.0");
+        using var restored = new ImageCluster(managers: 1, _cluster.Store);
+
+        Assert.Contains("swarmctl catalog build redis,", Assert.Single(await restored.ListAsync()).Problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Keep_a_demoted_manager_until_another_has_them()
     {
         Third.IsDown = true;

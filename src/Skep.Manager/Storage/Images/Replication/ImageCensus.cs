@@ -28,6 +28,12 @@ internal sealed class ImageCensus(List<StoredImageName> names, Dictionary<string
     // The digests of the services' present specs.
     private HashSet<string?> Deployed { get; init; } = [];
 
+    // A package's images are named catalog/PACKAGE, or are below that.
+    private ILookup<string, string> PackagesByDigest => field ??= names
+        .Where(static name => name.Name.StartsWith("catalog/", StringComparison.Ordinal))
+        .SelectMany(static name => name.Tags.Select(tag => (tag.Digest, Package: name.Name.Split('/')[1])))
+        .ToLookup(static entry => entry.Digest, static entry => entry.Package);
+
     private int WantedCopies => CopiesWanted(managers.Select(static m => m.Manager));
 
     /// <summary>Two copies, or one if only one voting manager stays.</summary>
@@ -56,8 +62,8 @@ internal sealed class ImageCensus(List<StoredImageName> names, Dictionary<string
         {
             string silent = string.Join(", ", managers.Where(static m => m.IsSilent).Select(static m => m.Manager.Name));
             return silent.Length == 0
-                ? ("no manager has all its blobs", "push it again with swarmctl image push")
-                : ("no manager that responds has all its blobs", $"start {silent}, or push it again with swarmctl image push");
+                ? ("no manager has all its blobs", HowToPushAgain(image))
+                : ("no manager that responds has all its blobs", $"start {silent}, or {HowToPushAgain(image)}");
         }
         if (CopiesOf(image) is var copies && copies >= WantedCopies)
         {
@@ -134,4 +140,9 @@ internal sealed class ImageCensus(List<StoredImageName> names, Dictionary<string
             yield return why;
         }
     }
+
+    // Nobody has a package's image on their own machine.
+    private string HowToPushAgain(StoredImage image) => PackagesByDigest[image.Digest].FirstOrDefault() is { } package
+        ? $"build it again with swarmctl catalog build {package}, and then run swarmctl catalog upgrade STACK"
+        : "push it again with swarmctl image push";
 }

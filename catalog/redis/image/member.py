@@ -26,7 +26,7 @@ is_stopping = threading.Event()
 
 def main():
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s: %(message)s")
-    threading.Thread(target=http.server.ThreadingHTTPServer(("", 8009), Handler).serve_forever, daemon=True).start()
+    threading.Thread(target=Server(("", 8009), Handler).serve_forever, daemon=True).start()
 
     while (primary := choose_primary()) is None:
         time.sleep(1)
@@ -35,7 +35,7 @@ def main():
     server = servers.start_redis(primary[1])
     has_data = False
     while not is_stopping.wait(0.5):
-        sentinel.replace_if_hung()
+        sentinel.replace_if_stuck()
         has_data = has_data or try_to_allow_promotion()
         if sentinel.process.poll() is not None or server.poll() is not None:
             sys.exit("Redis or Sentinel has exited")
@@ -154,6 +154,13 @@ def request_failover():
         servers.sentinel.execute_command("SENTINEL", "FAILOVER", GROUP)
     except redis.ResponseError as error:
         logging.info("Sentinel starts no failover now: %s", error)
+
+
+class Server(http.server.ThreadingHTTPServer):
+    def handle_error(self, request, client_address):
+        # A health check that has timed out closes its connection.
+        if not isinstance(sys.exc_info()[1], ConnectionError):
+            super().handle_error(request, client_address)
 
 
 class Handler(http.server.BaseHTTPRequestHandler):

@@ -28,26 +28,33 @@ sentinel = redis.Redis(port=26379, password=KEY, socket_timeout=2, decode_respon
 
 
 class SentinelProcess:
-    """All its state is in its file, so one that hangs is replaced without disturbing Redis."""
+    """All its state is in its file, so one that cannot fail over is replaced without disturbing Redis."""
 
     def __init__(self, epoch, primary):
         self.process = start_sentinel(epoch, primary)
         self._missed_pings = 0
 
-    def replace_if_hung(self):
+    def replace_if_stuck(self):
+        is_tilted = False
         try:
-            sentinel.ping()
+            is_tilted = sentinel.info("sentinel")["sentinel_tilt"] == 1
             self._missed_pings = 0
         except redis.TimeoutError:
             self._missed_pings += 1
         except redis.ConnectionError:
             return  # it is starting, or has exited
         if self._missed_pings >= MAX_MISSED_PINGS:
-            logging.warning("Sentinel hangs, so it is restarted")
-            self.process.kill()
-            self.process.wait()
-            self.process = start_sentinel(*recorded_primary())
-            self._missed_pings = 0
+            self._replace("Sentinel hangs")
+        elif is_tilted:
+            # After a pause, Sentinel distrusts its timers, and reports no primary as down for 30 s. A new one has new timers.
+            self._replace("Sentinel is in TILT mode after a pause")
+
+    def _replace(self, reason):
+        logging.warning("%s, so it is restarted", reason)
+        self.process.kill()
+        self.process.wait()
+        self.process = start_sentinel(*recorded_primary())
+        self._missed_pings = 0
 
 
 def named_primary():

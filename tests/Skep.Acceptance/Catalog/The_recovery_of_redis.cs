@@ -29,6 +29,15 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
         print(urllib.request.urlopen("http://127.0.0.1:8009/primary", timeout=3).status)
         """;
 
+    // Sentinel enters TILT mode after a pause of 2 s.
+    private const string PauseSentinel = """
+        import os, servers, time
+        sentinel = servers.sentinel.info()["process_id"]
+        os.kill(sentinel, 19)
+        time.sleep(2.5)
+        os.kill(sentinel, 18)
+        """;
+
     private const string BreakLink = "redis.config_set('masterauth', 'wrong'); redis.client_kill_filter(_type='master')";
     private const string CountReplicas = "redis.incr('count'); print(redis.wait(2, 1500))";
 
@@ -44,6 +53,7 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
 
         await RestoreBackupOfUpgradeAsync(c);
         await FreezeSentinelOfPrimaryAsync(c);
+        await PauseSentinelAsync(c);
         await BreakLinkOfReplicaAsync(c);
         await FillDiskOfPrimaryAsync(c);
         await FillDiskOfReplicaAsync(c);
@@ -84,6 +94,15 @@ public sealed class The_recovery_of_redis(ITestOutputHelper output)
         await c.InRedisAsync("import servers; servers.sentinel.ping()");
         await c.UntilRecoveredAsync();
         Assert.Equal(primary, await WriteAsync(c, "after the restart of Sentinel"));
+    }
+
+    private static async Task PauseSentinelAsync(CatalogCluster c)
+    {
+        await c.InRedisAsync(PauseSentinel);
+
+        await c.Lan.UntilAsync(
+            "it is restarted", async () => (await c.Skep.CtlAsync("service", "logs", "cache_member")).Errors.Contains("in TILT mode"));
+        await c.UntilRecoveredAsync();
     }
 
     private static async Task BreakLinkOfReplicaAsync(CatalogCluster c)

@@ -19,6 +19,8 @@ internal static class UninstallCommand
         Description = "Keep the node's data without confirmation, so that a later install continues as the same node",
     };
 
+    private static readonly string[] SecretPrefixes = ["SWMTKN-", "SWMKEY-"];
+
     // The daemon's own entries in the state directory, which may also contain the user's files.
     private static readonly string[] StateFiles =
     [
@@ -38,7 +40,7 @@ internal static class UninstallCommand
     private static async Task RunAsync(ParseResult given, CancellationToken ct)
     {
         InstallCommand.NeedRoot("uninstall");
-        if (SettingsFile.Read() is null)
+        if (SettingsFile.Read() is not { } settings)
         {
             throw new NodeStartException($"swarmd is not installed as a service here: {SettingsFile.FilePath} does not exist");
         }
@@ -59,7 +61,22 @@ internal static class UninstallCommand
             InstalledBinaries.Remove()
                 ? $"Removed the binaries in {InstalledBinaries.LocalDirectory}."
                 : "The binaries belong to the Debian package: sudo apt remove skep");
+        if (!delete)
+        {
+            Console.WriteLine(HowToResume(settings));
+        }
         Console.WriteLine($"The cluster still lists this node. Remove it on a manager: swarmctl node remove --force {options.Hostname}");
+        Console.WriteLine(
+            $"If it is a manager, the others need a quorum without it, and you must first run: swarmctl node demote {options.Hostname}");
+    }
+
+    /// <summary>Lists the deleted settings, except a join token or an unlock key.</summary>
+    internal static string HowToResume(string settings)
+    {
+        IEnumerable<string> lines = settings.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Where(static line => !line.StartsWith('#') && !SecretPrefixes.Any(prefix => line.Contains(prefix, StringComparison.Ordinal)));
+        return $"Deleted {SettingsFile.FilePath}. To resume as the same node, give swarmd install these settings as flags again:"
+            + string.Concat(lines.Select(static line => "\n  " + line));
     }
 
     private static bool IsToDelete(ParseResult given, string directory)

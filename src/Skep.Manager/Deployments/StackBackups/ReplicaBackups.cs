@@ -36,6 +36,17 @@ internal static class ReplicaBackups
         return pairs.ToLookup(static pair => pair.Volume, static pair => pair.Replica);
     }
 
+    /// <summary>
+    /// The node of a member that is neither ready nor down, as after a change of the leader; null if there is none. Such a member does not
+    /// count as healthy, so a backup would stop another one, or all.
+    /// </summary>
+    public static Node? FindUnknownNode(IStoreView view, IEnumerable<Service> services) => services
+        .Where(static service => SkepLabels.Of(service).HasReplicatedVolumes)
+        .SelectMany(service => view.TasksByService(service.Id))
+        .Where(static task => task.IsWanted() && TaskErrors.IsAlive(task.Status))
+        .Select(task => view.Get<Node>(task.NodeId))
+        .FirstOrDefault(static node => node?.Status?.State == NodeStatus.Types.State.Unknown);
+
     /// <summary>Whether no member is healthy, and some have retries of their checks left. A backup would stop them all.</summary>
     public static bool IsFailingOver(IStoreView view, Service service) => SkepLabels.Of(service).HasReplicatedVolumes
         && VolumeReplicas.HealthyMembers(view, service).Count == 0

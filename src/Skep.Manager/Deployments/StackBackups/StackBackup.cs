@@ -6,6 +6,7 @@ using Skep.Manager.Certificates;
 using Skep.Manager.Stacks;
 using Skep.Manager.VolumeOperations;
 using Skep.Manager.Why;
+using Skep.Specs.Labels;
 using Skep.Specs.Schedules;
 using Skep.Store;
 using Skep.V1;
@@ -22,6 +23,7 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
     private const int MaxVolumes = ClusterStore.MaxChanges / 2;
 
     private static readonly TimeSpan BusyTimeout = TimeSpan.FromHours(6);
+    private static readonly TimeSpan MemberTimeout = TimeSpan.FromMinutes(2);
 
     private readonly string _subject = attempt.Stored.Backup.Volume;
     private readonly string _stack = VolumeBackups.StackOf(attempt.Stored.Backup.Volume)!;
@@ -75,6 +77,7 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
 
     private async Task<StackBackupManifest> CaptureAsync(CancellationToken ct)
     {
+        await WaitForStoppedMembersAsync(ct);
         await attempt.UntilAsync(WhyBusy, BusyTimeout, ct);
         StackCapture capture = null!;
         StackBackupManifest manifest = null!;
@@ -90,7 +93,7 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
                 StoredOperations.Lock(
                     tx,
                     stored,
-                    manifest.Volumes.Where(static volume => volume.Path.Length == 0).Select(static volume => volume.Name),
+                    [.. manifest.Volumes.Where(static volume => volume.Path.Length == 0).Select(static volume => volume.Name)],
                     [.. WritersOf(manifest).Select(name => tx.ByName<Service>(name)!.Id)]);
             },
             ct);
@@ -98,6 +101,16 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
         manifest.Completed.Add(capture.Services.Where(service => cluster.HealthOf(service).State == ServiceRow.Types.State.Complete)
             .Select(static service => service.Spec.Annotations.Name));
         return manifest;
+    }
+
+    // While the member that an earlier attempt has stopped is starting, another would be chosen, and two would be missing.
+    private async Task WaitForStoppedMembersAsync(CancellationToken ct)
+    {
+        if (attempt.Read(view => StackData.ServicesByStack(view)[_stack].Any(static s => SkepLabels.Of(s).HasReplicatedVolumes)))
+        {
+            // A member that does not return must not prevent the backup.
+            _ = await attempt.WaitAsync(static tasks => tasks.WhyNotRunning(), MemberTimeout, ct);
+        }
     }
 
     // In the middle of a deployment, a migration may have changed the data for a version that is not there yet.
@@ -108,6 +121,10 @@ internal sealed class StackBackup(BackupParts parts, OperationAttempt attempt)
             return $"waiting for deployment {running.Number}";
         }
         List<Service> services = [.. StackData.ServicesByStack(view)[_stack]];
+        if (ReplicaBackups.FindUnknownNode(view, services) is { } node)
+        {
+            return $"waiting for node {NodeNames.Of(node)} to register";
+        }
         if (services.Find(service => ReplicaBackups.IsFailingOver(view, service)) is { } replicated)
         {
             string name = replicated.Spec.Annotations.Name;

@@ -70,11 +70,19 @@ internal static class StoredOperations
         return operation;
     }
 
-    /// <summary>Adds volumes that have no operation to the backup of a stack, and the services that write to its directories.</summary>
+    /// <summary>
+    /// Gives the backup of a stack volumes that have no other operation, and the services that write to its directories. It releases
+    /// those that only an earlier attempt has needed, whose tasks would otherwise be stopped too.
+    /// </summary>
     public static void Lock(
-        WriteTransaction tx, StoredVolumeOperation stored, IEnumerable<string> volumes, IReadOnlyList<string> serviceIds)
+        WriteTransaction tx, StoredVolumeOperation stored, IReadOnlyList<string> volumes, IReadOnlyList<string> serviceIds)
     {
         VolumeOperation operation = stored.Operation;
+
+        // The first name stands for the stack.
+        List<string> unneeded = [.. operation.Volumes.Skip(1).Except(volumes)];
+        Change(tx, new() { Volumes = { unneeded } }, static volume => volume.Hold = null);
+        unneeded.ForEach(name => operation.Volumes.Remove(name));
         operation.Volumes.Add([.. volumes.Except(operation.Volumes)]);
         Change(tx, operation, volume =>
         {

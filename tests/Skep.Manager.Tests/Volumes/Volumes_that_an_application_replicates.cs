@@ -133,6 +133,20 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
     }
 
     [Fact]
+    public async Task Of_a_removed_node_name_the_backup_that_delays_their_replacement()
+    {
+        var hold = new VolumeHold { OperationId = "1", Description = "backup of stack shop" };
+        Cluster.Write(tx => StoredVolumes.Put(tx, new StoredVolume(StoredVolumes.Find(tx, "data-1")!) { Hold = hold }));
+        RemoveNode(_nodes[0]);
+        await RunAsync();
+
+        Reason reason = await WhyAsync();
+
+        Assert.EndsWith("after the backup of stack shop. To end that now: swarmctl volume cancel data-1", reason.Mend);
+        Assert.DoesNotContain("restore", $"{reason} {Assert.Single(FindProblems()).Describe().Fix}");
+    }
+
+    [Fact]
     public async Task Are_not_to_be_given_up_while_no_member_is_healthy()
     {
         Array.ForEach(_nodes, node => Cluster.Set(node, NodeStatus.Types.State.Down));

@@ -60,7 +60,7 @@ internal static class Redundancy
         }
     }
 
-    /// <summary>Replaces the advice to restore the volume of a member whose node is down, while others have current data.</summary>
+    /// <summary>Replaces the advice to restore the volume of a member whose node is down or removed, while others are healthy.</summary>
     public static void CorrectAdvice(TaskExplanation explanation, SwarmTask task, WhySnapshot cluster)
     {
         if (!SkepLabels.Of(task).HasReplicatedVolumes)
@@ -68,14 +68,15 @@ internal static class Redundancy
             return;
         }
         SwarmTask[] members = cluster.TasksOf(task.ServiceId);
-        if (FindDownNode(members.Where(member => member.Slot == task.Slot), cluster) is not { } down
-            || !members.Any(member => member.IsHealthy(cluster.NodeOf(member))))
+        Node? down = FindDownNode(members.Where(member => member.Slot == task.Slot), cluster);
+        string? advice = down is null ? AdviceAfterRemoval(task, cluster) : AdviceFor(down, cluster);
+        if (advice is null || !members.Any(member => member.IsHealthy(cluster.NodeOf(member))))
         {
             return;
         }
         foreach (Reason reason in explanation.Reasons.Where(static r => r.Kind is Reason.Types.Kind.NoNode or Reason.Types.Kind.NodeDown))
         {
-            reason.Mend = AdviceFor(down, cluster);
+            reason.Mend = advice;
             foreach (FilterExplanation filter in reason.Filters)
             {
                 filter.Mend = reason.Mend;
@@ -123,6 +124,19 @@ internal static class Redundancy
             ? $"add another manager, and run swarmctl node demote {target}, and then"
             : "add another one, and run";
         return $"Start {name}. If the machine is lost, {replacement} swarmctl node rm --force {target}";
+    }
+
+    // Null unless the member's volume is still pinned to a node that was removed.
+    private static string? AdviceAfterRemoval(SwarmTask member, WhySnapshot cluster)
+    {
+        const string Replaced = "No backup is needed: the member starts empty on another node, and copies a healthy one";
+        if (cluster.VolumesOf(member).Held.FirstOrDefault(held => cluster.FindNode(held.NodeId) is null) is not { } lost)
+        {
+            return null;
+        }
+        return cluster.HoldOn(lost.Volume) is { OperationId.Length: > 0 } hold
+            ? $"{Replaced}, after the {hold.Description}. To end that now: swarmctl volume cancel {lost.Volume}"
+            : $"{Replaced}. If it does not within seconds: swarmctl volume release {lost.Volume}";
     }
 
     private static Node? FindDownNode(IEnumerable<SwarmTask> tasks, WhySnapshot cluster) => tasks

@@ -64,6 +64,8 @@ internal sealed class WhySnapshot(
     public VolumeTies VolumesOf(SwarmTask task) =>
         store.Read(view => StoredVolumes.TiesOf(view, view.Get<Service>(task.ServiceId), task));
 
+    public VolumeHold? HoldOn(string volume) => store.Read(view => StoredVolumes.Find(view, volume))?.Hold;
+
     /// <summary>What pins a service besides named volumes, and which of its data a new task would not find.</summary>
     public List<Reason> DataNotesOf(Service service) => store.Read(view =>
     {
@@ -100,7 +102,9 @@ internal sealed class WhySnapshot(
     public SwarmTask[] TasksOf(string serviceId) => Once(_tasks, serviceId, static (view, key) => [.. view.TasksByService(key)]);
 
     /// <summary>The node of a task, or null.</summary>
-    public Node? NodeOf(SwarmTask task) => Once(_nodes, task.NodeId, static (view, key) => view.Get<Node>(key));
+    public Node? NodeOf(SwarmTask task) => FindNode(task.NodeId);
+
+    public Node? FindNode(string id) => Once(_nodes, id, static (view, key) => view.Get<Node>(key));
 
     /// <summary>Whether a service is in a stack whose latest deployment has no step for it, as a rollback has none for jobs.</summary>
     public bool IsLeftOutOfDeployment(Service service) => StackLabels.StackOf(service.Spec.Annotations) is { } stack

@@ -117,8 +117,9 @@ internal sealed partial class RouteOutageRecorder(
             return new() { Port = port, Revision = isRolledOut ? RevisionOf(view, id) : 0 };
         }
 
-        // Without a running task, and for a while after that, the errors are the router's.
-        List<SwarmTask> running = wanted.FindAll(static task => task.Observed() == TaskState.Running);
+        // Without a running task, and for a while after that, the errors are the router's. A node that is down reports no end of its tasks.
+        List<SwarmTask> running =
+            wanted.FindAll(task => task.Observed() == TaskState.Running && !TaskFacts.IsUnreachable(view.Get<Node>(task.NodeId)));
         StoredRouteOutage? stored = RouteOutages.Stored.Find(view, id);
         if (stored is { ErrorPercent: > 0 } && running.Count == 0)
         {

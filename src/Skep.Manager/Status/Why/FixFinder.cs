@@ -50,10 +50,10 @@ internal static class FixFinder
         return fixes.Take(MaxFixes).Select(fix => WithPreview(fix, service, cluster));
     }
 
-    /// <summary>Null unless the current revision has failed, and the last healthy one has another spec.</summary>
+    /// <summary>Null unless the current revision has failed, and the last healthy one has another spec, and a task could start.</summary>
     public static Fix? ToLastHealthy(Service service, WhySnapshot cluster) =>
         cluster.RevisionsOf(service) is { All: [{ State: Revision.Types.State.Failed } current, ..], LastHealthy: { } healthy } revisions
-        && current.Restores != healthy.Number && revisions.WhyNotRestorable(healthy) is null
+        && current.Restores != healthy.Number && revisions.WhyNotRestorable(healthy) is null && !WaitsForLostNodes(service, cluster)
             ? revisions.RollBack(healthy)
             : null;
 
@@ -69,6 +69,14 @@ internal static class FixFinder
                 .Count(t => t.IsWanted() && t.Observed() == TaskState.Running && check.IsDirty(t, cluster.NodeOf(t)));
         }
         return fix;
+    }
+
+    // No revision runs without the node of its data, and the loss of that node may be why the current one counts as failed.
+    private static bool WaitsForLostNodes(Service service, WhySnapshot cluster)
+    {
+        SwarmTask[] wanted = Array.FindAll(cluster.TasksOf(service.Id), static task => task.IsWanted());
+        return wanted.Length > 0
+            && wanted.All(task => cluster.VolumesOf(task).Held.Any(held => TaskFacts.IsUnreachable(cluster.FindNode(held.NodeId))));
     }
 
     // Null unless a task has exceeded the limit that the service has now. A task that has left the history had the current spec.

@@ -250,13 +250,14 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     {
         string name = node is null ? task.NodeId : ObjectNames.Of(node);
         string message = node?.Status?.Message is { Length: > 0 } m ? $" ({m})" : "";
+        string demote = node?.Role == NodeRole.Manager ? $"swarmctl node demote {name}, and then " : "";
         return new()
         {
             Kind = Kind.NodeDown,
             Summary = node is null
                 ? $"its node {name} was removed and {consequence}"
                 : $"{name} is {WireNames.Of(node.Status?.State ?? default)}{message} and {consequence}",
-            Mend = node is null ? "" : $"Start swarmd on {name}. If the node is permanently lost: swarmctl node remove {name}",
+            Mend = node is null ? "" : $"Start swarmd on {name}. If the node is permanently lost: {demote}swarmctl node remove {name}",
             NodeId = task.NodeId,
         };
     }

@@ -281,6 +281,24 @@ public sealed class Permissions_for_stacks : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(ProjectDirectory.Types.Kind.Copy, 1, true)]
+    [InlineData(ProjectDirectory.Types.Kind.Bind, 1, false)]
+    [InlineData(ProjectDirectory.Types.Kind.Copy, 0, false)]
+    [InlineData(ProjectDirectory.Types.Kind.Volume, 0, false)]
+    public void An_operator_deploys_a_project_directory_only_by_a_rollback_to_its_copy(
+        ProjectDirectory.Types.Kind kind, ulong rollbackTo, bool may)
+    {
+        StackSpec stack = Stack(SpecOf("a", "a-id"));
+        stack.Directories.Add(new ProjectDirectory { Name = "./data", Volume = "shop_data-01234567", Kind = kind, IsChosen = true });
+        Keep(stack);
+        var request = new DeployStackRequest { Stack = stack, RollbackTo = rollbackTo };
+
+        Exception? error = Record.Exception(() => Check(AllOfA, "Stacks/Deploy", request));
+
+        Assert.Equal(may ? null : StatusCode.PermissionDenied, (error as RpcException)?.StatusCode);
+    }
+
+    [Theory]
     [InlineData("another team's inactive service")]
     [InlineData("an administrator's service that was never deployed")]
     [InlineData("a service that was handed over")]

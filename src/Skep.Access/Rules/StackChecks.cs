@@ -135,7 +135,10 @@ internal static class StackChecks
         {
             request.Stack = StackRollback.SpecOf(RequireKept(caller, request.Stack.Name, request.RollbackTo).Stack);
         }
-        if (request.Stack.Directories.Count > 0)
+
+        // A rollback copies nothing: it mounts the volume of an earlier copy, which is checked like any other.
+        bool isRollback = request.RollbackTo > 0;
+        if (request.Stack.Directories.Any(directory => !isRollback || directory.Kind != ProjectDirectory.Types.Kind.Volume))
         {
             caller.RequireEverywhere(Permission.Administer, "binding or copying a project's directory");
         }

@@ -69,7 +69,8 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
                     return Volume(service, path, keys, mount);
                 case FileKind.Directory when !mount.Readonly:
                     return Refuse(keys, path, "is a writable directory with files",
-                        "an administrator can bind or copy it with Skep 0.4; to ship its files as configs, add :ro");
+                        "an administrator can bind or copy it with Skep 0.4, and once it is copied, others deploy without the directory; "
+                        + "to ship its files as configs, add :ro");
                 case FileKind.Directory:
                     return ShipDirectory(service, keys, path, mount);
                 case FileKind.File when entry.SizeBytes > DataObjects.MaxConfigBytes:
@@ -171,7 +172,11 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
         mount.VolumeOptions = new() { Labels = { stack.Labels() } };
         if (!isKnown)
         {
-            keys.Warning($"{stack.Show(path)} has no files, so it becomes the named volume {mount.Source} on the task's node");
+            // Only the managers' facts say that the volume is new.
+            keys.Warning(_directories is null
+                ? $"{stack.Show(path)} has no files here, so it stands for the named volume {mount.Source}, which keeps its data if it "
+                    + "exists, and otherwise starts empty"
+                : $"{stack.Show(path)} has no files, so it becomes the named volume {mount.Source} on the task's node");
         }
         else if (isOnOneNode)
         {

@@ -70,6 +70,7 @@ public sealed class Directories_of_a_project
 
         Assert.Equal(Volume, result.Container.Mounts[0].Source);
         Assert.Empty(result.Stack.Directories);
+        Assert.Contains($"becomes the named volume {Volume}", Assert.Single(result.Warnings), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -174,7 +174,7 @@ public sealed class Translated_mounts_and_files
 
             // Users' data is stored under this name, so it must never change.
             Assert.Equal((MountType.Volume, "shop_db-data-be276c53"), (mount.Type, mount.Source));
-            Assert.Contains($"becomes the named volume {mount.Source}", Assert.Single(result.Warnings));
+            Assert.Contains($"the named volume {mount.Source}, which keeps its data if it exists", Assert.Single(result.Warnings));
         });
     }
 

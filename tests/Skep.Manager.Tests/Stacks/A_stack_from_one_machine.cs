@@ -152,6 +152,18 @@ public sealed class A_stack_from_one_machine
     }
 
     [Fact]
+    public void Tells_an_operator_how_a_bound_directory_becomes_a_volume()
+    {
+        Deploy(Bound());
+        var ofOperator = new DeployStackRequest { Stack = Shop.Of(WithVolume(Shop.Service("db"))) };
+        Assert.Contains(_c.Plan(ofOperator).AllErrors(), static error => error.EndsWith("./data=copy", StringComparison.Ordinal));
+
+        ofOperator.AnyLabel.Add($"{StackLabels.Namespace}={Shop.Name}");
+
+        Assert.Contains(_c.Plan(ofOperator).AllErrors(), static error => error.EndsWith("PATH=copy", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Does_not_start_before_its_directory_has_been_copied()
     {
         StackSpec stack = Shop.Of(WithVolume(Shop.Service("db")).With(static spec => StackNodes.Constrain(spec, "n2")));

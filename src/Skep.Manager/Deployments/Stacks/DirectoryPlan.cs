@@ -9,8 +9,8 @@ using Kind = Skep.V1.ProjectDirectory.Types.Kind;
 namespace Skep.Manager.Stacks;
 
 /// <summary>
-/// Compares a stack's project directories with what earlier deployments have recorded. A client of an earlier release does not know the
-/// records, and would replace a bound directory with an empty volume.
+/// Compares a stack's project directories with what earlier deployments have recorded. A client of an earlier release, or of a user who is
+/// no administrator, does not know the records, and would replace a bound directory with an empty volume.
 /// </summary>
 internal sealed class DirectoryPlan(IStoreView view, StackSpec stack, LabelScope scope)
 {
@@ -46,12 +46,10 @@ internal sealed class DirectoryPlan(IStoreView view, StackSpec stack, LabelScope
         {
             ProjectDirectory? declared = stack.Directories.FirstOrDefault(d => d.Volume == known.Volume);
             bool isReplaced = declared is null ? mounted.Contains(known.Volume) : !DirectoryLookup.IsSamePlace(known, declared);
-            string name = scope.AllowsAll ? UserText.Short(known.Name) : "a directory of the project";
-            errors.AddIf(
-                isReplaced && declared is not { IsChosen: true },
-                "directories",
-                $"{name} is bound on a node, and this deployment would start without its data: deploy as an administrator, with "
-                + "swarmctl 0.4 or later");
+            if (isReplaced && declared is not { IsChosen: true })
+            {
+                errors.Add("directories", DescribeReplaced(known));
+            }
         }
         foreach (ProjectDirectory directory in stack.Directories.Where(static d => d.Kind == Kind.Bind))
         {
@@ -85,6 +83,16 @@ internal sealed class DirectoryPlan(IStoreView view, StackSpec stack, LabelScope
         .Where(d => d.Kind == Kind.Copy && StoredVolumes.Find(view, d.Volume) is null)
         .Select(static d => $"{UserText.Short(d.Name)} has not been copied: import it into volume {UserText.Short(d.Volume)} first")
         .FirstOrDefault();
+
+    private string DescribeReplaced(ProjectDirectory bound)
+    {
+        string name = scope.AllowsAll ? UserText.Short(bound.Name) : "a directory of the project";
+        string path = scope.AllowsAll ? name : "PATH";
+        return $"{name} is bound on a node, and this deployment would start without its data. Only an administrator can deploy a bound "
+            + "directory, from the project's files and not with swarmctl 0.3 or earlier. To let operators deploy, an administrator "
+            + "copies it into a volume, in the project's directory on that node: swarmctl stack rm --detach=false "
+            + $"{UserText.Short(stack.Name)}, and then swarmctl stack deploy --directory {path}=copy";
+    }
 
     // The record changes when a deployment starts, and its services one by one.
     private bool WasLeftHalfway(ProjectDirectory directory)

@@ -83,7 +83,8 @@ internal static class DrainCommand
     {
         if (s.Flags.GetValue(MoveVolumes))
         {
-            throw new UserException("--dry-run cannot be combined with --move-volumes");
+            throw new UserException(
+                "--dry-run cannot be combined with --move-volumes: use it alone to list the tasks that are pinned to the node's volumes");
         }
         NodeLoss loss = await PredictAsync(s, nodeId, ct);
         s.WriteList(loss.Tasks, ["Task", "Outcome", "Node or Reason"], static t => [t.Name, WireNames.Of(t.Outcome), t.Detail]);

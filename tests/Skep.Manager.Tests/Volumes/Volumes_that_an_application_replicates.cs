@@ -64,6 +64,19 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
         Assert.Contains("skep.replicated", $"{await WhyAsync()}");
     }
 
+    [Theory]
+    [InlineData(0, "its service keeps 2 healthy members")]
+    [InlineData(2, "no other member is healthy")]
+    public async Task Show_in_the_preview_of_a_drain_how_many_members_remain(int down, string expected)
+    {
+        Array.ForEach(_nodes[1..(1 + down)], node => Cluster.Set(node, NodeStatus.Types.State.Down));
+        var why = new WhyExplainer(Cluster.Store, Cluster.Waiting, new(), Cluster.Time);
+
+        NodeLoss loss = (await why.NodeLoss(new() { NodeId = _nodes[0] }, Stacks.StackCluster.Call)).Nodes[0];
+
+        Assert.Equal($"pinned to volume data-1; {expected}", Assert.Single(loss.Tasks).Detail);
+    }
+
     [Fact]
     public async Task Wait_for_a_healthy_member()
     {

@@ -4,6 +4,7 @@ using Skep.Manager.Orchestration;
 using Skep.Manager.Pins;
 using Skep.Scheduling;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 using Outcome = Skep.V1.DisplacedTask.Types.Outcome;
@@ -63,7 +64,10 @@ internal sealed class NodeLossTrial(ClusterStore store, WhySnapshot cluster)
                 .OrderByDescending(static t => (t.Spec?.Resources?.Reservations?.MemoryBytes, t.Spec?.Resources?.Reservations?.NanoCpus))
                 .ThenBy(static t => t.Id, StringComparer.Ordinal).Select(t => (t, FateOf(t, lost))),
         ];
+
+        // A summary shows only the first task, which should not be one whose data has replicas.
         IEnumerable<DisplacedTask> shown = fates.OrderByDescending(static f => f.Fate.Outcome)
+            .ThenBy(static f => SkepLabels.Of(f.Task).HasReplicatedVolumes)
             .ThenBy(static f => f.Task.ServiceAnnotations?.Name, StringComparer.Ordinal).ThenBy(static f => f.Task.Slot).Take(maxTasks)
             .Select(f => new DisplacedTask
             {
@@ -87,11 +91,21 @@ internal sealed class NodeLossTrial(ClusterStore store, WhySnapshot cluster)
         null => (Outcome.Stops, "it belongs to no service"),
         var service when service.Spec.IsGlobal() => (Outcome.Stops, "its service is global"),
         var service when LocalVolumes.DataOf(service, task) is { Count: > 0 } volumes =>
-            (Outcome.Pinned, $"pinned to {string.Join(", ", volumes.Select(WrittenData.Describe))}"),
+            (Outcome.Pinned, $"pinned to {string.Join(", ", volumes.Select(WrittenData.Describe))}{OtherMembers(service, lost)}"),
         _ when ServiceDefaults.RestartConditionOf(task.Spec) == RestartPolicy.Types.RestartCondition.None =>
             (Outcome.Stops, "its restart policy allows no replacement"),
         _ => Place(task, lost) is { } node ? (Outcome.Moves, NodeNames.Of(node.Node)) : (Outcome.NoNode, null),
     };
+
+    private string OtherMembers(Service service, NodeState lost)
+    {
+        if (!SkepLabels.Of(service).HasReplicatedVolumes)
+        {
+            return "";
+        }
+        int others = store.Read(view => VolumeReplicas.HealthyMembers(view, service)).Count(member => member.NodeId != lost.Node.Id);
+        return others == 0 ? "; no other member is healthy" : $"; its service keeps {UserText.Count(others, "healthy member")}";
+    }
 
     private NodeState? Place(SwarmTask task, NodeState lost)
     {

@@ -114,6 +114,7 @@ internal static class VolumeProblems
             let last = same.MaxBy(static operation => operation.EndedAt)
             where last is { State: State.Failed, IsAccepted: false } && now - last.EndedAt.ToDateTimeOffset() < ShownFor
                 && !named.Contains((last.Volumes[0], last.Error))
+            where !IsMoveFromRemovedNode(view, last)
             orderby last.EndedAt descending
             select new Problem(ProblemKinds.VolumeOperation, last.Volumes[0], ProblemSeverity.Warning, TimeSpan.Zero, () => Text(
                 last.Volumes[0],
@@ -122,6 +123,10 @@ internal static class VolumeProblems
                 $"the {last.Description} failed at {last.EndedAt.ToDateTimeOffset():u}: "
                     + string.Join("; ", last.Warnings.Prepend(last.Error))));
     }
+
+    // It cannot be repeated, so no success would end its problem.
+    private static bool IsMoveFromRemovedNode(IStoreView view, VolumeOperation operation) =>
+        operation.Kind == VolumeOperation.Types.Kind.Move && view.Get<Node>(operation.NodeId) is null;
 
     private static string? Of(StoredVolume volume) => volume.Hold switch
     {

@@ -203,6 +203,31 @@ public sealed class A_volume_move : OperationCluster
         Assert.Equal("n1", Assert.Single(Cluster.Running(Db)).NodeId);
     }
 
+    [Fact]
+    public void That_has_failed_is_no_problem_once_its_source_is_removed()
+    {
+        StartDatabase();
+        Fail(VolumeStep.Types.Action.Send, "the disk is gone");
+        Assert.NotEmpty(Finish(Move()));
+        Assert.NotEmpty(Problems);
+
+        Cluster.Write(static tx => tx.Remove<Node>("n1"));
+
+        Assert.Empty(Problems);
+    }
+
+    [Fact]
+    public void Says_how_to_drain_a_node_whose_volume_has_no_target()
+    {
+        StartDatabase();
+        Cluster.Set("n2", Availability.Pause);
+        Cluster.Set("n3", Availability.Pause);
+
+        string refusal = Refused(() => Request(static (api, call) => api.Evacuate(new() { NodeId = "n1" }, call)));
+
+        Assert.Matches("^cannot move volume data .*Nothing has moved.*drain without --move-volumes", refusal);
+    }
+
     [Theory]
     [InlineData(false, Availability.Drain)]
     [InlineData(true, Availability.Active)]

@@ -16,6 +16,8 @@ internal sealed class MoveRequests(WriteTransaction tx, IReadOnlyList<NodeState>
     // Each volume of a move has its own connections, and all of a drain are locked in one transaction.
     private const int MaxVolumesPerMove = 16, MaxVolumesPerDrain = 90;
     private const int MaxReasonsShown = 3;
+    private const string DrainAdvice = ". Nothing has moved. Add a node that can run its tasks, or leave it here: move the other volumes "
+        + "with swarmctl volume move, and drain without --move-volumes. Its tasks then stop until the node is activated";
 
     /// <summary>The volumes whose copy on a node is not released.</summary>
     public static List<string> VolumesOn(IStoreView view, string nodeId) =>
@@ -70,13 +72,13 @@ internal sealed class MoveRequests(WriteTransaction tx, IReadOnlyList<NodeState>
         var tasks = new VolumeTasks(tx, operation);
         tasks.CheckPinned();
         string subject = $"{(volumes.Count == 1 ? "volume" : "volumes")} {string.Join(", ", volumes)}";
-        operation.TargetNodeId = Choose(operation, subject, [.. tasks.Next]);
+        operation.TargetNodeId = Choose(operation, subject, [.. tasks.Next], advice: drain is null ? "" : DrainAdvice);
         operation.Description = $"move of {subject} to {VolumeChecks.NameOf(tx, operation.TargetNodeId)}";
         return StoredOperations.Add(
             tx, new() { Operation = operation, Move = new(request) { NodeId = operation.TargetNodeId }, Drain = drain });
     }
 
-    private string Choose(VolumeOperation move, string subject, List<SwarmTask> tasks)
+    private string Choose(VolumeOperation move, string subject, List<SwarmTask> tasks, string advice)
     {
         List<string> reasons = [];
         foreach (NodeState node in nodes.Where(n => n.Node.Id != move.NodeId).OrderBy(static n => n.ActiveTasks))
@@ -91,7 +93,7 @@ internal sealed class MoveRequests(WriteTransaction tx, IReadOnlyList<NodeState>
             reasons.Add($"to {VolumeChecks.NameOf(tx, node.Node.Id)}: {reason}");
         }
         throw Refusal.Precondition(
-            $"cannot move {subject} {string.Join("; nor ", reasons.Take(MaxReasonsShown).DefaultIfEmpty("without another node"))}");
+            $"cannot move {subject} {string.Join("; nor ", reasons.Take(MaxReasonsShown).DefaultIfEmpty("without another node"))}{advice}");
     }
 
     // The successors have the present spec of their services. Returns why one does not fit, or null.

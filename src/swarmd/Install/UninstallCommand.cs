@@ -65,7 +65,9 @@ internal static class UninstallCommand
         {
             Console.WriteLine(HowToResume(settings));
         }
-        Console.WriteLine($"The cluster still lists this node. Remove it on a manager: swarmctl node remove --force {options.Hostname}");
+        Console.WriteLine("The engine's volumes are kept: docker volume ls");
+        Console.WriteLine(
+            $"If the cluster has another manager, remove this node there: swarmctl node remove --force {options.Hostname}");
         Console.WriteLine(
             $"If it is a manager, the others need a quorum without it, and you must first run: swarmctl node demote {options.Hostname}");
     }

@@ -41,8 +41,9 @@ internal static class InstalledBinaries
         if (File.Exists(Path.Combine(PackageDirectory, Names[0])))
         {
             throw new NodeStartException(
-                "Skep is already installed from its Debian package; upgrade it with: sudo apt install ./skep_….deb, or remove it "
-                + "first: sudo apt remove skep");
+                $"Skep is already installed from its Debian package. To use that, run on this machine: sudo {PackageDirectory}/swarmd "
+                + "install, with --join-addr and --join-token to join a cluster. Otherwise upgrade it with sudo apt install "
+                + "./skep_….deb, or remove it first: sudo apt remove skep");
         }
         bool changed = false;
         System.IO.Directory.CreateDirectory(LocalDirectory);

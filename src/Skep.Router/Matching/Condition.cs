@@ -72,7 +72,8 @@ internal static class Conditions
     private static Condition OfHeader(string name, RoutePattern pattern) =>
         (exchange, _, _) => exchange.Http.Request.Headers[name].Any(value => exchange.Matches(pattern, value));
 
-    private static Condition OfQuery(string name, RoutePattern pattern) => OfQuery(name, (exchange, given) => exchange.Matches(pattern, given));
+    private static Condition OfQuery(string name, RoutePattern pattern) =>
+        OfQuery(name, (exchange, given) => exchange.Matches(pattern, given));
 
     // Some servers ignore the capitalization of names, and some read a semicolon as a separator.
     private static Condition OfQuery(string name, Func<Exchange, string, bool> isWanted) => (exchange, _, isLenient) =>

@@ -140,7 +140,7 @@ public sealed class All_views_of_a_service
     }
 
     [Fact]
-    public void Stop_a_deployment_at_a_job_whose_exit_is_uncertain_and_do_not_repeat_it_unasked()
+    public void Stop_a_deployment_at_a_job_whose_exit_the_leader_has_found_uncertain()
     {
         var c = new StackCluster();
         c.Manager.FateOf = static _ => Fate.Runs;
@@ -155,7 +155,7 @@ public sealed class All_views_of_a_service
         Assert.Null(c.Service("web"));
         c.Manager.FateOf = StackCluster.FateOf;
         c.Succeed(Shop.Usual());
-        Assert.Equal(1UL, c.RunsOf("migrate"));
+        Assert.Equal(2UL, c.RunsOf("migrate"));
     }
 
     [Theory]

@@ -62,11 +62,6 @@ internal sealed record StepProgress(string Text)
             return OfStop(service!, takeover, cluster);
         }
 
-        if (step.AppliedAt is not null && UncertainRunOf(service!, cluster) is { } doubt)
-        {
-            return Failed(doubt);
-        }
-
         // Earlier crashes of an unchanged service are no failure of this deployment.
         return Of(service!, step.AppliedAt?.ToDateTimeOffset() ?? cluster.Now, cluster);
     }
@@ -90,6 +85,11 @@ internal sealed record StepProgress(string Text)
         if ((health.Failure ?? health.FindEarlyExit(cluster.Now)) is { } failure)
         {
             return Failed(Describe(failure, view, cluster)) with { HasGivenUp = hasGivenUp };
+        }
+        if (view.IsJob && view.Slots.FirstOrDefault(static slot => TaskErrors.IsUncertainExit(slot.Task.Status)) is { } doubted)
+        {
+            string doubt = new ServiceExplainer(cluster).OfUncertainExit(service, doubted.Task).Summary;
+            return Failed($"the job may have been interrupted: {doubt}; deploy the stack again to repeat it");
         }
         bool isComplete = (ulong)view.Slots.Count == view.Wanted && (view.Wanted > 0 || !view.IsGlobal);
         bool isHealthy = health.IsReady;
@@ -137,19 +137,6 @@ internal sealed record StepProgress(string Text)
         _ when view.IsJob => $"the job failed: {EndingOf(failure.Task, cluster)}",
         _ => $"a task failed and is not restarted: {EndingOf(failure.Task, cluster)}",
     };
-
-    // It stops only the deployment that has run the job. The user decides, because a migration must not run twice on a guess.
-    private static string? UncertainRunOf(Service service, WhySnapshot cluster)
-    {
-        IEnumerable<SlotProgress> slots = service.Spec.IsJob() ? cluster.HealthOf(service).View.Slots : [];
-        if (slots.FirstOrDefault(static slot => TaskErrors.IsUncertainExit(slot.Task.Status)) is not { } doubted)
-        {
-            return null;
-        }
-        string doubt = new ServiceExplainer(cluster).OfUncertainExit(service, doubted.Task).Summary;
-        return $"the job may have been interrupted: {doubt}. Check its log, repeat it if needed with swarmctl service update --force "
-            + $"{service.Spec.Annotations.Name}, and deploy the stack again";
-    }
 
     private static Reason? DoubtAbout(Service service, WhySnapshot cluster) =>
         new ServiceExplainer(cluster).UncertainExits(service).FirstOrDefault();

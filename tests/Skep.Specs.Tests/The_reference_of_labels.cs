@@ -23,7 +23,7 @@ public sealed partial class The_reference_of_labels
         string[] noLabels =
         [
             "skep.account.v1", "skep.caller", "skep.dataplane", "skep.exposed", "skep.group", "skep.host.v1", "skep.image-name.v1",
-            "skep.image.v1", "skep.image-volume", "skep.internal", "skep.lapsed-secret.v1", "skep.principal",
+            "skep.image.v1", "skep.image-volume", "skep.internal", "skep.lapsed-secret.v1", "skep.principal", "skep.user-change.v1",
         ];
         IEnumerable<string> declared = Repository.CodeFiles("src")
             .SelectMany(static file => Constant().Matches(File.ReadAllText(file))).Select(static match => match.Groups[1].Value)

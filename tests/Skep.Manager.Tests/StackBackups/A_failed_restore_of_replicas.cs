@@ -2,7 +2,6 @@ using Skep.Api;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.Tests.Volumes;
 using Skep.Manager.VolumeOperations;
-using Skep.Specs.Labels;
 using Skep.V1;
 using StepAction = Skep.V1.VolumeStep.Types.Action;
 
@@ -64,18 +63,7 @@ public sealed class A_failed_restore_of_replicas : StackWithBackups
 
     private void DeployAndBackUp()
     {
-        foreach (string node in Nodes)
-        {
-            Cluster.Change(node, static n => n.Description.Engine.Labels[LabelLevel.EngineLabel] = $"{SkepLabels.Level}");
-        }
-        StackService members = StormStack.WithVolume("db", "db:1", replicas: 3).With(static spec =>
-        {
-            spec.Annotations.Labels[SkepLabels.Replicated.Name] = "true";
-            spec.Task.Container.Mounts[0].Source = "data-{{.Task.Slot}}";
-            spec.Task.Placement = new() { MaxReplicas = 1 };
-        });
-        Assert.Equal(Deployment.Types.State.Succeeded, Deploy(members).State);
-        Run(2);
+        DeployMembers();
         Assert.Empty(Finish(BackUpStack()));
     }
 

@@ -4,7 +4,6 @@ using Skep.Manager.Tests.Stacks;
 using Skep.Manager.Tests.Volumes;
 using Skep.Manager.VolumeOperations;
 using Skep.Specs;
-using Skep.Specs.Labels;
 using Skep.V1;
 using StepAction = Skep.V1.VolumeStep.Types.Action;
 
@@ -88,21 +87,5 @@ public sealed class A_repeated_backup_of_replicas : StackWithBackups
         RunUntil(() => _hangs);
         Assert.Equal(["data-3"], Active.Volumes.Skip(1));
         return backup;
-    }
-
-    private void DeployMembers()
-    {
-        foreach (string node in Nodes)
-        {
-            Cluster.Change(node, static n => n.Description.Engine.Labels[LabelLevel.EngineLabel] = $"{SkepLabels.Level}");
-        }
-        StackService members = StormStack.WithVolume("db", "db:1", replicas: 3).With(static spec =>
-        {
-            spec.Annotations.Labels[SkepLabels.Replicated.Name] = "true";
-            spec.Task.Container.Mounts[0].Source = "data-{{.Task.Slot}}";
-            spec.Task.Placement = new() { MaxReplicas = 1 };
-        });
-        Assert.Equal(Deployment.Types.State.Succeeded, Deploy(members).State);
-        Run(2);
     }
 }

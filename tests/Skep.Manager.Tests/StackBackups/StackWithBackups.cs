@@ -1,7 +1,9 @@
+using Skep.Api;
 using Skep.Manager.StackBackups;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.Tests.Volumes;
 using Skep.Manager.VolumeOperations;
+using Skep.Specs.Labels;
 using Skep.V1;
 
 namespace Skep.Manager.Tests.StackBackups;
@@ -33,6 +35,23 @@ public abstract class StackWithBackups : CheckedCluster
             OwnThread.Serve();
         }
         return call.GetAwaiter().GetResult();
+    }
+
+    /// <summary>Deploys a replicated database with one member on each node.</summary>
+    protected void DeployMembers()
+    {
+        foreach (string node in Nodes)
+        {
+            Cluster.Change(node, static n => n.Description.Engine.Labels[LabelLevel.EngineLabel] = $"{SkepLabels.Level}");
+        }
+        StackService members = StormStack.WithVolume("db", "db:1", replicas: 3).With(static spec =>
+        {
+            spec.Annotations.Labels[SkepLabels.Replicated.Name] = "true";
+            spec.Task.Container.Mounts[0].Source = "data-{{.Task.Slot}}";
+            spec.Task.Placement = new() { MaxReplicas = 1 };
+        });
+        Assert.Equal(Deployment.Types.State.Succeeded, Deploy(members).State);
+        Run(2);
     }
 
     protected VolumeOperation BackUpStack() => Await(Backups.Backup(new() { Stack = Shop.Name }, StackCluster.Call));

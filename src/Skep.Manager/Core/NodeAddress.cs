@@ -12,11 +12,21 @@ internal static class NodeAddress
     /// </summary>
     public static void ReplaceLoopback(Node node)
     {
-        if (IPAddress.TryParse(node.Status?.Addr, out IPAddress? source) && IPAddress.IsLoopback(source)
-            && IPEndPoint.TryParse(node.ManagerStatus?.Addr ?? "", out IPEndPoint? advertised)
-            && !advertised.Address.Equals(IPAddress.Any) && !advertised.Address.Equals(IPAddress.IPv6Any))
+        if (ReplacementFor(node) is { } address)
         {
-            node.Status!.Addr = advertised.Address.ToString();
+            node.Status.Addr = address;
         }
+    }
+
+    /// <summary>The address that <see cref="ReplaceLoopback"/> would set; null if it would change nothing.</summary>
+    public static string? ReplacementFor(Node node)
+    {
+        if (!IPAddress.TryParse(node.Status?.Addr, out IPAddress? source) || !IPAddress.IsLoopback(source)
+            || !IPEndPoint.TryParse(node.ManagerStatus?.Addr ?? "", out IPEndPoint? advertised))
+        {
+            return null;
+        }
+        bool isWildcard = advertised.Address.Equals(IPAddress.Any) || advertised.Address.Equals(IPAddress.IPv6Any);
+        return isWildcard || advertised.Address.Equals(source) ? null : advertised.Address.ToString();
     }
 }

@@ -262,6 +262,21 @@ public sealed class Next_step_of_roles
     }
 
     [Fact]
+    public void A_loopback_address_that_an_earlier_leader_has_stored_is_corrected_once()
+    {
+        Three();
+        _members[1] = _members[1] with { Address = "192.0.2.2:4242" };
+        _nodes[1].ManagerStatus.Addr = "192.0.2.2:4242";
+        _nodes[1].Status = new() { Addr = "127.0.0.1" };
+
+        Assert.Equal(_nodes[1].Id, Assert.IsType<RoleStep.NoteManager>(Next()).NodeId);
+
+        NodeAddress.ReplaceLoopback(_nodes[1]);
+        Assert.Equal("192.0.2.2", _nodes[1].Status.Addr);
+        Assert.Null(Next());
+    }
+
+    [Fact]
     public void A_leader_that_only_observes_coordination_hands_the_lead_to_one_that_votes_there()
     {
         Three();

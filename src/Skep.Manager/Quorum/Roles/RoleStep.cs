@@ -164,7 +164,9 @@ internal abstract record RoleStep
         {
             ClusterMember? member = view.OfNode(node.Id);
             ManagerStatus? status = member is { Kind: MemberKind.Voter } ? new() { RaftId = member.Id, Addr = member.Address } : null;
-            if (!Equals(status, node.ManagerStatus))
+
+            // A leader of an earlier release may have stored the loopback, and the node's session survives the election.
+            if (!Equals(status, node.ManagerStatus) || NodeAddress.ReplacementFor(node) is not null)
             {
                 return new(node.Id, status);
             }

@@ -18,9 +18,11 @@ internal sealed class VolumeSizes(TimeProvider time, ILogger logger)
     private static readonly TimeSpan UsualInterval = TimeSpan.FromHours(1);
 
     private readonly ConcurrentDictionary<string, Measurement> _latest = new(StringComparer.Ordinal);
-    private Task _measuring = Task.CompletedTask;
 
-    /// <summary>Null until the directory has been measured.</summary>
+    /// <summary>The measurements that the last <see cref="Refresh"/> has started.</summary>
+    public Task Measuring { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Null until the directory has files, and has been measured.</summary>
     public ulong? Of(string? directory) => directory is null ? null : _latest.GetValueOrDefault(directory)?.SizeBytes;
 
     /// <summary>
@@ -28,7 +30,7 @@ internal sealed class VolumeSizes(TimeProvider time, ILogger logger)
     /// </summary>
     public void Refresh(HashSet<string> directories, CancellationToken ct)
     {
-        if (!_measuring.IsCompleted)
+        if (!Measuring.IsCompleted)
         {
             return;
         }
@@ -39,7 +41,7 @@ internal sealed class VolumeSizes(TimeProvider time, ILogger logger)
         List<string> due = [.. directories.Where(IsDue)];
         if (due.Count > 0)
         {
-            _measuring = BlockingWork.RunAsync(() => due.ForEach(directory => Measure(directory, ct)));
+            Measuring = BlockingWork.RunAsync(() => due.ForEach(directory => Measure(directory, ct)));
         }
     }
 
@@ -52,9 +54,15 @@ internal sealed class VolumeSizes(TimeProvider time, ILogger logger)
         ulong? size = null;
         try
         {
+            // A restore fills an empty volume at once, which must not keep looking empty until its next turn.
+            if (!Directory.EnumerateFileSystemEntries(directory).Any())
+            {
+                _latest.TryRemove(directory, out _);
+                return;
+            }
             size = (ulong)TreeSender.Measure(directory, ct);
         }
-        catch (IOException e)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             DockerLog.NotMeasured(logger, directory, e.Message);
         }

@@ -21,6 +21,6 @@ public sealed record ComposeProject(
     /// <summary>What reading has used. The translation adds to it.</summary>
     public UsedInputs Used { get; init; } = new();
 
-    /// <summary>For a source that is edited: the paths that are volumes already, and whether their data is on one node.</summary>
-    internal Dictionary<string, bool> KnownVolumes { get; init; } = [];
+    /// <summary>For a source that is edited: the paths that are volumes already.</summary>
+    internal HashSet<string> KnownVolumes { get; init; } = [];
 }

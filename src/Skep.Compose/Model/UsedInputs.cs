@@ -30,9 +30,6 @@ public sealed class UsedInputs
     /// <summary>The relative binds that have become volumes.</summary>
     internal HashSet<string> VolumePaths { get; } = [];
 
-    /// <summary>Those of them whose data is on one node.</summary>
-    internal HashSet<string> PinnedPaths { get; } = [];
-
     /// <summary>The paths that were written as absolute ones, or with a tilde.</summary>
     internal HashSet<string> FixedPaths { get; } = [];
 }

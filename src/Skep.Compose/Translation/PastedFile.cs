@@ -53,7 +53,7 @@ public static class PastedFile
         {
             return new() { Problems = { problems.All } };
         }
-        project = project with { KnownVolumes = edited.VolumePaths.Distinct().ToDictionary(PathOf, edited.PinnedPaths.Contains) };
+        project = project with { KnownVolumes = [.. edited.VolumePaths.Select(PathOf)] };
         var kept = new MemoryFiles(contents, edited.Files.ToDictionary(static file => PathOf(file.Path), static file => file.Mode));
         StackSpec? stack = StackTranslator.Translate(project, new OnlyKeptFiles(edited, kept), problems);
         ReportIgnoredKeys(project, problems, wasBuilt: edited.HasBuilds);

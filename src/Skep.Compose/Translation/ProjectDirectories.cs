@@ -70,14 +70,9 @@ internal sealed class ProjectDirectories
         }
         (mount.Type, mount.Source) = (Mount.Types.Type.Volume, directory.Volume);
         mount.VolumeOptions = new() { Labels = { _stack.Labels() } };
-        bool isOnOneNode = directory.Kind == Kind.Copy || _facts.Cluster.Pinned.Contains(directory.Volume);
         if (directory.Kind == Kind.Copy && service.Spec.IsGlobal())
         {
             keys.Error($"a copy of {directory.Name} would be on one node, and the service is global; use an absolute path, or add :ro");
-        }
-        else if (isOnOneNode)
-        {
-            RelativeBinds.KeepReplicasTogether(service, path, directory.Volume);
         }
         return true;
     }

@@ -35,7 +35,6 @@ public static class ProjectSource
             Variables = VariablesOf(project),
             Profiles = { used.Profiles },
             VolumePaths = { InProject(used.VolumePaths) },
-            PinnedPaths = { InProject(used.PinnedPaths) },
             FixedFiles = { used.Files.Keys.Where(IsFixed).Order(StringComparer.Ordinal) },
             HasBuilds = project.Root.Get("services").Pairs().Any(static service => service.Value.Get("build") is not null),
         };

@@ -66,7 +66,7 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
                     return null;
                 case FileKind.Missing:
                 case FileKind.Directory when IsEmpty(stack.Files, path):
-                    return Volume(service, path, keys, mount);
+                    return Volume(path, keys, mount);
                 case FileKind.Directory when !mount.Readonly:
                     return Refuse(keys, path, "is a writable directory with files",
                         "an administrator can bind or copy it with Skep 0.4, and once it is copied, others deploy without the directory; "
@@ -112,16 +112,6 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
         }
     }
 
-    /// <summary>For the volume of a path whose data is on one node. Replicas on other nodes would start empty.</summary>
-    public static void KeepReplicasTogether(ServiceDraft service, string path, string volume)
-    {
-        service.Stack.Project.Used.PinnedPaths.Add(path);
-        if (!service.Spec.IsGlobal() && !NamedVolumes.HasOneTask(service.Spec))
-        {
-            VolumeGroups.Add(service.Spec, [volume]);
-        }
-    }
-
     public static IEnumerable<string> Parents(string path)
     {
         for (string? parent = Path.GetDirectoryName(path); !string.IsNullOrEmpty(parent); parent = Path.GetDirectoryName(parent))
@@ -146,13 +136,17 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
             return mount;
         }
         keys["bind"]["selinux"].Whole();
-        NoteVolume(path, keys);
+        NoteVolume(path, keys, mount.Source);
         return mount;
     }
 
-    private void NoteVolume(string path, Setting keys)
+    private void NoteVolume(string path, Setting keys, string volume)
     {
         _volumes.TryAdd(path, keys);
+        if (!stack.Spec.DirectoryVolumes.Contains(volume))
+        {
+            stack.Spec.DirectoryVolumes.Add(volume);
+        }
         stack.Project.Used.VolumePaths.Add(path);
     }
 
@@ -163,24 +157,19 @@ internal sealed class RelativeBinds(StackDraft stack, DataObjects data)
         return null;
     }
 
-    private Mount Volume(ServiceDraft service, string path, Setting keys, Mount mount)
+    private Mount Volume(string path, Setting keys, Mount mount)
     {
-        bool isKnown = stack.Project.KnownVolumes.TryGetValue(path, out bool isOnOneNode);
-        NoteVolume(path, keys);
         mount.Type = Mount.Types.Type.Volume;
         mount.Source = stack.NameOfBind(path, keys);
         mount.VolumeOptions = new() { Labels = { stack.Labels() } };
-        if (!isKnown)
+        NoteVolume(path, keys, mount.Source);
+        if (!stack.Project.KnownVolumes.Contains(path))
         {
             // Only the managers' facts say that the volume is new.
             keys.Warning(_directories is null
                 ? $"{stack.Show(path)} has no files here, so it stands for the named volume {mount.Source}, which keeps its data if it "
                     + "exists, and otherwise starts empty"
                 : $"{stack.Show(path)} has no files, so it becomes the named volume {mount.Source} on the task's node");
-        }
-        else if (isOnOneNode)
-        {
-            KeepReplicasTogether(service, path, mount.Source);
         }
         return mount;
     }

@@ -17,7 +17,7 @@ public static class SourceRules
     /// <summary>Why a source is invalid; null if it is valid.</summary>
     public static string? WhyInvalid(StackSource source)
     {
-        IList<string>[] lists = [source.ComposeFiles, source.VolumePaths, source.PinnedPaths, source.FixedFiles, source.Profiles];
+        IList<string>[] lists = [source.ComposeFiles, source.VolumePaths, source.FixedFiles, source.Profiles];
         if (source.Files.Count > MaxFiles || lists.Any(static list => list.Count > MaxFiles))
         {
             return $"it has more than {MaxFiles} files or profiles";

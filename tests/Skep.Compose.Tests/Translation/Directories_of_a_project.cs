@@ -50,7 +50,7 @@ public sealed class Directories_of_a_project
     }
 
     [Fact]
-    public void Are_copied_from_another_machine_and_pin_all_replicas()
+    public void Are_copied_from_another_machine()
     {
         _cluster.NodeId = "";
 
@@ -58,7 +58,7 @@ public sealed class Directories_of_a_project
 
         Assert.Equal((Kind.Copy, "/opt/shop/data"), (result.Stack.Directories[0].Kind, result.Stack.Directories[0].Path));
         Assert.Equal(Volume, result.Container.Mounts[0].Source);
-        Assert.Equal(Volume, result.Web.Annotations.Labels["skep.volume-group"]);
+        Assert.Equal([Volume], result.Stack.DirectoryVolumes);
     }
 
     [Fact]
@@ -154,15 +154,15 @@ public sealed class Directories_of_a_project
     }
 
     [Fact]
-    public void Need_a_choice_if_a_failed_deployment_has_left_a_copy_and_then_pin_all_replicas()
+    public void Need_a_choice_if_a_failed_deployment_has_left_a_copy()
     {
         const string Replicas = "services:\n  web: {image: nginx, volumes: [./data:/data], scale: 3}\n";
-        _cluster.MergeFrom(new FindDirectoriesResponse { Volumes = { Volume }, Unused = { Volume }, Pinned = { Volume } });
+        _cluster.MergeFrom(new FindDirectoriesResponse { Volumes = { Volume }, Unused = { Volume } });
         Assert.Contains("no service has used that", Assert.Single(Translate(Replicas).Errors), StringComparison.Ordinal);
 
         _choices["/opt/shop/data"] = DirectoryChoice.Volume;
 
-        Assert.Equal(Volume, Translate(Replicas).Web.Annotations.Labels["skep.volume-group"]);
+        Assert.Equal([Volume], Translate(Replicas).Stack.DirectoryVolumes);
     }
 
     [Theory]

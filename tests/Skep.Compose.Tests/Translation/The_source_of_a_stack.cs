@@ -3,7 +3,6 @@ using Skep.Compose.Files;
 using Skep.Compose.Model;
 using Skep.Compose.Reading;
 using Skep.Compose.Translation;
-using Skep.Specs.Labels;
 using Skep.V1;
 
 namespace Skep.Compose.Tests.Translation;
@@ -89,15 +88,12 @@ public sealed class The_source_of_a_stack
     }
 
     [Fact]
-    public void Keeps_new_replicas_with_the_data_of_a_copied_directory()
+    public void Names_the_volumes_of_its_directories_when_it_is_edited()
     {
-        StackSource copied = new(Translate().Source) { PinnedPaths = { "shop/data" } };
-
         TranslateComposeResponse response =
-            Edit(copied, Compose.Replace("    env_file", "    scale: 3\n    env_file", StringComparison.Ordinal));
+            Edit(Translate().Source, Compose.Replace("    env_file", "    scale: 3\n    env_file", StringComparison.Ordinal));
 
-        Assert.Single(
-            SkepLabels.Requested(response.Stack.Services.Single(static s => s.Spec.Annotations.Name == "shop_web").Spec).GroupedVolumes);
+        Assert.StartsWith("shop_data-", Assert.Single(response.Stack.DirectoryVolumes), StringComparison.Ordinal);
         Assert.DoesNotContain(response.Problems, static problem => problem.Message.Contains("has no files", StringComparison.Ordinal));
     }
 

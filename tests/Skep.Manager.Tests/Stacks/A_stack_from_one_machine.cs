@@ -174,6 +174,42 @@ public sealed class A_stack_from_one_machine
         Assert.Null(_c.Service("db"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Keeps_new_replicas_with_the_data_of_a_directory_although_the_client_does_not_know_where_it_is(bool wasRemoved)
+    {
+        Deploy(OnDirectory(replicas: 1));
+        string node = NodeOf("db");
+        if (wasRemoved)
+        {
+            _c.Remove();
+        }
+
+        Deploy(OnDirectory(replicas: 3));
+
+        Assert.Equal([node, node, node], NodesOf("db"));
+        Assert.Empty(_c.Plan(OnDirectory(replicas: 3)).Actions());
+    }
+
+    [Fact]
+    public void Leaves_replicas_alone_that_already_have_a_directory_on_several_nodes()
+    {
+        Deploy(OnDirectory(replicas: 3));
+
+        Assert.Equal(3, NodesOf("db").Distinct().Count());
+        Assert.Empty(_c.Plan(OnDirectory(replicas: 3)).Actions());
+    }
+
+    [Fact]
+    public void Plans_all_replicas_on_the_node_of_a_copy()
+    {
+        StackSpec stack = OnDirectory(replicas: 3);
+        stack.Directories.Add(new ProjectDirectory { Volume = DataVolume, Name = "./data", Kind = Kind.Copy, Path = "/home/shop/data" });
+
+        Assert.True(Assert.Single(_c.Plan(stack).Volumes).Pinned);
+    }
+
     [Fact]
     public void Is_warned_about_an_alias_that_another_stack_has_on_a_shared_network()
     {
@@ -194,6 +230,12 @@ public sealed class A_stack_from_one_machine
     private static StackService WithVolume(StackService service) => service.With(static spec =>
         spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Volume, Source = DataVolume, Target = "/data" }));
 
+    private static StackSpec OnDirectory(ulong replicas) =>
+        new(Shop.Of(WithVolume(Shop.Service("db")).With(spec => spec.Replicated = new() { Replicas = replicas })))
+        {
+            DirectoryVolumes = { DataVolume },
+        };
+
     // Read-only, because these nodes have no agents that could be asked about other writers.
     private static StackSpec Bound()
     {
@@ -212,5 +254,7 @@ public sealed class A_stack_from_one_machine
         return response.Plan;
     }
 
-    private string NodeOf(string service) => _c.Manager.Wanted(_c.Service(service)!.Id).Single().NodeId;
+    private string NodeOf(string service) => NodesOf(service).Single();
+
+    private IEnumerable<string> NodesOf(string service) => _c.Manager.Wanted(_c.Service(service)!.Id).Select(static task => task.NodeId);
 }

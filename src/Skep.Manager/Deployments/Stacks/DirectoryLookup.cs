@@ -3,7 +3,6 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Volumes;
 using Skep.Specs;
-using Skep.Specs.Labels;
 using Skep.Store;
 using Skep.V1;
 using Kind = Skep.V1.ProjectDirectory.Types.Kind;
@@ -30,7 +29,6 @@ internal sealed class DirectoryLookup(ClusterStore store, FindDirectories search
             Volumes = { VolumesOf(request.Stack, services, all) },
         };
         HashSet<string> mounted = [.. services.SelectMany(MountsOf).Select(static mount => mount.Source)];
-        HashSet<string> spread = [.. services.SelectMany(SpreadVolumesOf)];
         response.Unused.Add(response.Bound.Where(bound => !mounted.Contains(bound.Path)).Select(static bound => bound.Volume));
         List<StoredVolume?> records = store.Read(view => response.Volumes.Select(name => StoredVolumes.Find(view, name)).ToList());
         foreach (StoredVolume volume in records.OfType<StoredVolume>())
@@ -38,10 +36,6 @@ internal sealed class DirectoryLookup(ClusterStore store, FindDirectories search
             if (volume.Copies.Count > 0 && volume.Copies.All(static copy => copy.Incomplete))
             {
                 response.Incomplete.Add(volume.Name);
-            }
-            if (!spread.Contains(volume.Name))
-            {
-                response.Pinned.Add(volume.Name);
             }
             if (!mounted.Contains(volume.Name) && volume.Copies.SelectMany(static copy => copy.Services).All(string.IsNullOrEmpty))
             {
@@ -109,9 +103,6 @@ internal sealed class DirectoryLookup(ClusterStore store, FindDirectories search
         [.. all.List<Service>().Where(service => StoredDeployments.StackOf(service) == stack).Select(static service => service.Spec)];
 
     private static IEnumerable<Mount> MountsOf(ServiceSpec spec) => spec.Task?.Container?.Mounts ?? [];
-
-    private static IEnumerable<string> SpreadVolumesOf(ServiceSpec spec) => NamedVolumes.HasOneTask(spec) ? []
-        : MountsOf(spec).Select(static mount => mount.Source).Except(SkepLabels.Requested(spec).GroupedVolumes);
 
     private static IEnumerable<string> WrittenBy(TaskSpec? spec) => (spec?.Container?.Mounts ?? [])
         .Where(static mount => mount is { Type: Mount.Types.Type.Bind, Readonly: false }).Select(static mount => mount.Source.TrimEnd('/'));

@@ -1,5 +1,7 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Stacks;
 using Skep.Specs.Validation;
 using Skep.Store;
@@ -37,6 +39,15 @@ internal sealed class DirectoryPlan(IStoreView view, StackSpec stack, LabelScope
     public IEnumerable<ProjectDirectory> Describe(string? nodeOfCopies) => stack.Directories
         .Select(d => d.Kind == Kind.Copy ? new ProjectDirectory(d) { NodeId = nodeOfCopies ?? "" } : d)
         .Select(d => DirectoryLookup.WithNodeName(view, d));
+
+    /// <summary>The volumes of directories whose data is on one node, except those that replicas already mount on several.</summary>
+    /// <param name="stored">The services that the stack has now.</param>
+    public HashSet<string> VolumesOnOneNode(IEnumerable<Service> stored) =>
+    [
+        .. stack.DirectoryVolumes.Where(name => StoredVolumes.Find(view, name) is not null)
+            .Except(stored.SelectMany(static service => SpreadVolumesOf(service.Spec))),
+        .. stack.Directories.Where(static d => d.Kind == Kind.Copy).Select(static d => d.Volume),
+    ];
 
     public void Check(SpecErrors errors)
     {
@@ -83,6 +94,9 @@ internal sealed class DirectoryPlan(IStoreView view, StackSpec stack, LabelScope
         .Where(d => d.Kind == Kind.Copy && StoredVolumes.Find(view, d.Volume) is null)
         .Select(static d => $"{UserText.Short(d.Name)} has not been copied: import it into volume {UserText.Short(d.Volume)} first")
         .FirstOrDefault();
+
+    private static IEnumerable<string> SpreadVolumesOf(ServiceSpec spec) => NamedVolumes.HasOneTask(spec) ? []
+        : (spec.Task?.Container?.Mounts ?? []).Select(static mount => mount.Source).Except(SkepLabels.Requested(spec).GroupedVolumes);
 
     private string DescribeReplaced(ProjectDirectory bound)
     {

@@ -116,6 +116,7 @@ internal sealed class StackPlanner
         var checks = new RequestChecks(store, cluster, request, planner._objects, planner._stack, planner._result);
         checks.CheckRequest();
         planner.PlanObjects();
+        planner.KeepReplicasWithData();
         planner.PlanServices();
         planner.PlanRemovals();
         planner.PlanNodes();
@@ -151,6 +152,17 @@ internal sealed class StackPlanner
 
     private ServiceSpec? SpecAfter(Service service) => _stack.Services.FirstOrDefault(s => s.Stored?.Id == service.Id)?.Spec
         ?? (_request.Prune && _stack.UndeclaredServices.Any(s => s.Id == service.Id) ? null : service.Spec);
+
+    // Replicas on other nodes would start empty.
+    private void KeepReplicasWithData()
+    {
+        HashSet<string> onOneNode =
+            _store.Read(view => new DirectoryPlan(view, _request.Stack, _scope).VolumesOnOneNode(_objects.Members.OfType<Service>()));
+        foreach (ServiceSpec spec in _stack.Services.Select(static service => service.Spec).Where(static s => !NamedVolumes.HasOneTask(s)))
+        {
+            VolumeGroups.Add(spec, VolumeGroups.MountedBy(spec).Where(onOneNode.Contains));
+        }
+    }
 
     private void PlanNodes()
     {

@@ -57,7 +57,10 @@ public sealed class The_calls_of_a_team : IDisposable
             Spec = InStack(SpecOf("loose", "shop")),
         };
         var data = ByteString.CopyFromUtf8("x");
+        (Annotations outside, Annotations inside) = (SpecOf("file", "shop").Annotations, InStack(SpecOf("file", "shop")).Annotations);
         using Call call = CallOfShop(viewed: "");
+        Secret secret = (await _cluster.Api.CreateSecret(new() { Spec = new() { Annotations = outside, Data = data } }, call)).Secret;
+        Config config = (await _cluster.Api.CreateConfig(new() { Spec = new() { Annotations = outside, Data = data } }, call)).Config;
         Func<Task>[] calls =
         [
             () => _cluster.Api.CreateService(new() { Spec = second }, call),
@@ -65,6 +68,10 @@ public sealed class The_calls_of_a_team : IDisposable
             () => _cluster.Api.CreateNetwork(new() { Spec = new() { Annotations = second.Annotations } }, call),
             () => _cluster.Api.CreateSecret(new() { Spec = new() { Annotations = second.Annotations, Data = data } }, call),
             () => _cluster.Api.CreateConfig(new() { Spec = new() { Annotations = second.Annotations, Data = data } }, call),
+            () => _cluster.Api.UpdateSecret(
+                new() { SecretId = secret.Id, SecretVersion = secret.Meta.Version, Spec = new() { Annotations = inside } }, call),
+            () => _cluster.Api.UpdateConfig(
+                new() { ConfigId = config.Id, ConfigVersion = config.Meta.Version, Spec = new() { Annotations = inside } }, call),
         ];
 
         foreach (Func<Task> adding in calls)

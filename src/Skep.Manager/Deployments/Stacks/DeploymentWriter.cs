@@ -66,7 +66,7 @@ internal static class DeploymentWriter
                 {
                     throw Changed("the leader has changed");
                 }
-                if (isFirst && WasTakenSincePlan(tx, planned))
+                if (WasTakenSincePlan(tx, planned))
                 {
                     throw Changed("another team has taken the stack's name");
                 }
@@ -104,9 +104,16 @@ internal static class DeploymentWriter
     }
 
     // A single object can enter a stack at any time, while deployments wait for each other.
-    private static bool WasTakenSincePlan(IStoreView view, PlannedDeployment planned) =>
-        planned is { Previous: null, Deployment: { AnyLabel.Count: > 0 } first }
-        && !StackOwnership.Admits(planned.Access.Before, StoredDeployments.MembersByStack(view)[first.Stack], null, first.AnyLabel);
+    private static bool WasTakenSincePlan(IStoreView view, PlannedDeployment planned)
+    {
+        if (planned is not { Previous: null, Deployment: { AnyLabel.Count: > 0 } first })
+        {
+            return false;
+        }
+        IEnumerable<IStoreObject> others = StoredDeployments.MembersByStack(view)[first.Stack]
+            .ExceptBy(planned.Created.Select(static own => own.Id), static member => member.Id);
+        return !StackOwnership.Admits(planned.Access.Before, [.. others], null, first.AnyLabel);
+    }
 
     private static RpcException Changed(string what) =>
         new(new(StatusCode.Aborted, $"the deployment did not start: {what}; deploy the stack again"));

@@ -103,6 +103,9 @@ public sealed partial class ControlService
                 {
                     throw Refusal.Invalid("only updates to Labels are allowed");
                 }
+                var errors = new SpecErrors();
+                StackAdmission.Check<T>(tx, Principal.Of(context), wanted, stored, errors);
+                errors.ThrowFirst();
                 stored.Labels.Clear();
                 stored.Labels.Add(wanted.Labels);
                 tx.Update(file);

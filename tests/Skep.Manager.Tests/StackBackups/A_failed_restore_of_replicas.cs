@@ -27,7 +27,9 @@ public sealed class A_failed_restore_of_replicas : StackWithBackups
 
         FailRestore(StepAction.Fetch, "data-1", "data-2", "data-3");
         Assert.Contains($"have different data ({states})", Refused(Abandon));
-        Assert.Contains("restored only in part", Refused(() => Await(Stacks.Start(new() { Name = Shop.Name }, StackCluster.Call))));
+        string refusal = Refused(() => Await(Stacks.Start(new() { Name = Shop.Name }, StackCluster.Call)));
+        Assert.Contains("restored only in part", refusal);
+        Assert.DoesNotContain("--abandon", refusal);
     });
 
     [Fact]

@@ -60,11 +60,16 @@ internal static class IncompleteRestores
         {
             return $"stack {stack} is being restored: wait for that, or end it with swarmctl stack backups --cancel {stack}";
         }
-        return Find(view, stack) is { } restore ? $"stack {stack} was restored only in part. {AdviceFor(restore)}" : null;
+        return Find(view, stack) is { } restore ? $"stack {stack} was restored only in part. {AdviceFor(view, restore)}" : null;
     }
 
-    public static string AdviceFor(IncompleteRestore restore) => $"Repeat it from the same repository with {CommandFor(restore)}, "
-        + $"or accept the data as it is with swarmctl stack restore --abandon {restore.Stack}";
+    public static string AdviceFor(IStoreView view, IncompleteRestore restore)
+    {
+        string repeat = $"Repeat it from the same repository with {CommandFor(restore)}";
+        return RestoredReplicas.WhyMixed(view, restore) is null
+            ? $"{repeat}, or accept the data as it is with swarmctl stack restore --abandon {restore.Stack}"
+            : $"{repeat}. The data cannot be accepted as it is, because it differs between the members of a replicated service";
+    }
 
     /// <summary>The command that repeats a restore.</summary>
     public static string CommandFor(IncompleteRestore restore)

@@ -29,7 +29,7 @@ internal static class StackRestoreProblems
         where !restore.IsStackRemoved
         select ProblemOf(
             restore.Stack, ProblemSeverity.Critical, TimeSpan.Zero, "was restored only in part, and does not start",
-            IncompleteRestores.AdviceFor(restore));
+            IncompleteRestores.AdviceFor(view, restore));
 
     private static IEnumerable<Problem> LeftStopped(IStoreView view) =>
         from stack in IncompleteRestores.LeftStopped(view)

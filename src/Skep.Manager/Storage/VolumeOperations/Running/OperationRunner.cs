@@ -152,8 +152,8 @@ internal sealed class OperationRunner(
         string? stack = VolumeBackups.StackOf(attempt.Stored.Restore?.Volume ?? "");
         if (stack is not null && attempt.Read(view => IncompleteRestores.Find(view, stack)) is { } incomplete)
         {
-            warnings.Add(
-                $"a part of the data may have been restored, so the stack does not start. {IncompleteRestores.AdviceFor(incomplete)}");
+            string advice = attempt.Read(view => IncompleteRestores.AdviceFor(view, incomplete));
+            warnings.Add($"a part of the data may have been restored, so the stack does not start. {advice}");
         }
         else if (attempt.Stored.HasStoppedStack)
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 
 namespace Skep.TestCluster;
 
@@ -39,20 +40,32 @@ internal static class Shell
         using Process process = Process.Start(start)!;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         deadline.CancelAfter(timeout ?? Timeout);
+        StringBuilder output = new(), errors = new();
+        Task reading = Task.WhenAll(
+            ReadAsync(process.StandardOutput, output, deadline.Token), ReadAsync(process.StandardError, errors, deadline.Token));
         try
         {
-            Task<string> output = process.StandardOutput.ReadToEndAsync(
-                deadline.Token), errors = process.StandardError.ReadToEndAsync(deadline.Token);
             await process.StandardInput.WriteAsync(input);
             process.StandardInput.Close();
-            await process.WaitForExitAsync(deadline.Token);
-            return new Said(process.ExitCode, await output, await errors);
+            await Task.WhenAll(reading, process.WaitForExitAsync(deadline.Token));
+            return new Said(process.ExitCode, output.ToString(), errors.ToString());
         }
         catch (OperationCanceledException)
         {
             process.Kill();
             throw new TimeoutException(
-                $"{program} {string.Join(' ', start.ArgumentList)} did not end within {(timeout ?? Timeout).TotalSeconds:0} s");
+                $"{program} {string.Join(' ', start.ArgumentList)} did not end within {(timeout ?? Timeout).TotalSeconds:0} s. "
+                + $"It printed:\n{output}{errors}");
+        }
+    }
+
+    // Unlike ReadToEndAsync, it keeps what it has read when it is canceled.
+    private static async Task ReadAsync(StreamReader reader, StringBuilder text, CancellationToken ct)
+    {
+        char[] buffer = new char[4096];
+        for (int count; (count = await reader.ReadAsync(buffer, ct)) > 0;)
+        {
+            text.Append(buffer, 0, count);
         }
     }
 }

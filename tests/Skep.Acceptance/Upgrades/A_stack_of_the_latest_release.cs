@@ -115,7 +115,7 @@ public sealed class A_stack_of_the_latest_release
 
     private static async Task<string> DeployAsync(LanCluster c, string swarmctl, int edition) => (await Shell.RunAsync(
         swarmctl,
-        ["-s", c.Skep.Socket, "stack", "deploy", "--resolve-image", "never", "-c", "-"],
+        ["-s", c.Skep.Socket, "stack", "deploy", "--resolve-image", "never", "--timeout", "2m", "-c", "-"],
         Compose,
         new Dictionary<string, string> { ["EDITION"] = $"{edition}", ["PASSWORD"] = "honey" },
         TimeSpan.FromMinutes(3))).Ok;

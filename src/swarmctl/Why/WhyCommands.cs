@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Specs.Schedules;
 using Skep.V1;
@@ -96,9 +97,10 @@ internal static class WhyCommands
     private static void Write(Session s, TaskExplanation task, string indent)
     {
         string node = task.NodeName.Length > 0 ? $" on {task.NodeName}" : "";
+        bool isFine = task is { AsDesired: true, State: not (TaskState.Failed or TaskState.Rejected) };
         s.Output.WriteLine(
             $"{indent}{task.Name} ({task.TaskId}){node}: {(task.Lost ? LostTasks.StateName : WireNames.Of(task.State))}, desired "
-            + $"{WireNames.Of(task.DesiredState)}{(task.AsDesired ? "; OK" : "")}");
+            + $"{WireNames.Of(task.DesiredState)}{(isFine ? "; OK" : "")}");
         WriteReasons(s, task.Reasons, indent);
     }
 

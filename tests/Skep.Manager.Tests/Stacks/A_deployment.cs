@@ -132,6 +132,19 @@ public sealed class A_deployment
     }
 
     [Fact]
+    public async Task Whose_migration_fails_gets_no_advice_to_run_the_earlier_one()
+    {
+        _cluster.Succeed(Shop.Usual());
+        Manager.FateOf = static task => task.JobIteration is null ? Fate.Runs : Fate.FailsAfter(1);
+
+        _cluster.Deploy(Shop.Usual(migrate: "migrate:2"));
+        Manager.Run(30);
+
+        FixesResponse response = await _cluster.Why.Fixes(new() { ServiceId = _cluster.Service("migrate")!.Id }, StackCluster.Call);
+        Assert.Equal("Try again", Assert.Single(response.Fixes).Title);
+    }
+
+    [Fact]
     public void Fails_with_its_job_skips_the_dependents_and_runs_the_job_again_next_time()
     {
         Manager.FateOf = static task => task.JobIteration is null ? Fate.Runs : Fate.FailsAfter(1);

@@ -54,6 +54,7 @@ internal static class FixFinder
     public static Fix? ToLastHealthy(Service service, WhySnapshot cluster) =>
         cluster.RevisionsOf(service) is { All: [{ State: Revision.Types.State.Failed } current, ..], LastHealthy: { } healthy } revisions
         && current.Restores != healthy.Number && revisions.WhyNotRestorable(healthy) is null && !WaitsForLostNodes(service, cluster)
+        && !RunsOnChange(service)
             ? revisions.RollBack(healthy)
             : null;
 
@@ -70,6 +71,9 @@ internal static class FixFinder
         }
         return fix;
     }
+
+    // Such a job is often a migration, whose earlier revision must not run against newer data.
+    private static bool RunsOnChange(Service service) => service.Spec.IsJob() && !SkepLabels.Of(service).IsScheduled;
 
     // No revision runs without the node of its data, and the loss of that node may be why the current one counts as failed.
     private static bool WaitsForLostNodes(Service service, WhySnapshot cluster)

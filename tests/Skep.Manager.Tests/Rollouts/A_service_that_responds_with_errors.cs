@@ -1,5 +1,6 @@
 using Skep.Manager.Tests.Routing;
 using Skep.Manager.Tests.Stacks;
+using Skep.Specs;
 using Skep.V1;
 using static Skep.Manager.Tests.Orchestration.LittleManager;
 using static Skep.Manager.Tests.Rollouts.RolloutCluster;
@@ -46,6 +47,25 @@ public sealed class A_service_that_responds_with_errors
         _c.Traffic = new(Requests: 1000, Errors: 10);
         _c.Run(15);
         Assert.NotNull(Assert.Single(_c.Incidents).EndedAt);
+    }
+
+    [Fact]
+    public void Does_not_blame_its_revision_until_the_rest_of_its_stack_has_run_for_a_while()
+    {
+        _c.Update(Label(StackLabels.Namespace, Shop.Name));
+        _c.Update(Image("v2"));
+        _c.Run(90);
+        _c.Stacks.Succeed(Shop.Of(Shop.Service("db")));
+
+        _c.Traffic = new(Requests: 1000, Errors: 1000);
+        _c.Run(60);
+
+        Assert.Equal("100% of requests get a 5xx response", _c.Why.Headline);
+        Assert.Empty(_c.Fixes);
+
+        _c.Run(30);
+
+        Assert.StartsWith("Roll back to revision", Assert.Single(_c.Fixes).Title);
     }
 
     [Fact]

@@ -3,6 +3,8 @@ using Microsoft.Extensions.Logging;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Routing.Routers;
+using Skep.Manager.VolumeOperations;
+using Skep.Specs;
 using Skep.Specs.Routes;
 using Skep.Store;
 using Skep.V1;
@@ -69,6 +71,10 @@ internal sealed partial class RouteOutageRecorder(
 
     private static ulong RevisionOf(IStoreView view, string id) => ServiceRevisions.Stored.Find(view, id)?.Revisions[0].Number ?? 0;
 
+    // A node that is down reports no end of its tasks.
+    private static bool IsRunning(IStoreView view, SwarmTask task) =>
+        task.Observed() == TaskState.Running && !TaskFacts.IsUnreachable(view.Get<Node>(task.NodeId));
+
     private Dictionary<string, uint> ObserveErrors()
     {
         List<string> routed =
@@ -117,9 +123,8 @@ internal sealed partial class RouteOutageRecorder(
             return new() { Port = port, Revision = isRolledOut ? RevisionOf(view, id) : 0 };
         }
 
-        // Without a running task, and for a while after that, the errors are the router's. A node that is down reports no end of its tasks.
-        List<SwarmTask> running =
-            wanted.FindAll(task => task.Observed() == TaskState.Running && !TaskFacts.IsUnreachable(view.Get<Node>(task.NodeId)));
+        // Without a running task, and for a while after that, the errors are the router's.
+        List<SwarmTask> running = wanted.FindAll(task => IsRunning(view, task));
         StoredRouteOutage? stored = RouteOutages.Stored.Find(view, id);
         if (stored is { ErrorPercent: > 0 } && running.Count == 0)
         {
@@ -133,10 +138,28 @@ internal sealed partial class RouteOutageRecorder(
         }
 
         // Until then, the traffic still has the errors of earlier tasks, and of the time without any.
-        bool areOwnErrors = isRolledOut && running.TrueForAll(task => time.GetUtcNow() - task.ReportedAt() >= CanaryVerdict.TrafficMemory);
+        bool areOwnErrors = isRolledOut && running.TrueForAll(HasRunThroughout) && !HadOutageInStack(view, service);
         ulong revision = RevisionOf(view, id);
         bool isMarked = stored?.Revision == revision;
         return new() { ErrorPercent = errorPercent, Revision = areOwnErrors || isMarked ? revision : 0 };
+    }
+
+    private bool HasRunThroughout(SwarmTask task) => time.GetUtcNow() - task.ReportedAt() >= CanaryVerdict.TrafficMemory;
+
+    // A proxy also responds with errors while a backup or a move stops the services behind it.
+    private bool HadOutageInStack(IStoreView view, Service service)
+    {
+        if (StackLabels.StackOf(service.Spec.Annotations) is not { } stack)
+        {
+            return false;
+        }
+        return StackData.ServicesByStack(view)[stack].Where(static member => !member.Spec.IsJob()).Any(HadOutage);
+
+        bool HadOutage(Service member)
+        {
+            List<SwarmTask> wanted = [.. view.TasksByService(member.Id).Where(static task => task.IsWanted())];
+            return wanted.Count > 0 && !wanted.Exists(task => IsRunning(view, task) && HasRunThroughout(task));
+        }
     }
 
     private void Write(WriteTransaction tx, string id, StoredRouteOutage? outage)

@@ -84,6 +84,7 @@ public sealed class A_stack_with_backups : IAsyncLifetime
         Assert.Equal("mistake\nstopped\n", _project.Read($"{replaced}/log"));
         await _c.Skep.OkAsync("cluster", "status", "--check");
 
+        await IsRestoredAfterTheLossOfItsDirectoryAsync();
         await IsRestoredAfterItsRemovalAsync();
     }
 
@@ -120,6 +121,15 @@ public sealed class A_stack_with_backups : IAsyncLifetime
         Assert.Contains("the restore of stack shop failed", await _c.Skep.OkAsync("cluster", "status"), StringComparison.Ordinal);
         Assert.Equal("mistake\n", await InTaskAsync("shop_db", "cat /data/log"));
         Directory.Move($"{packs}-lost", packs);
+    }
+
+    private async Task IsRestoredAfterTheLossOfItsDirectoryAsync()
+    {
+        Directory.Delete(_project.PathOf("files"), recursive: true);
+
+        await AnnAsync("stack restore shop --replace");
+
+        await HasTheBackedUpDataAsync("shop");
     }
 
     private async Task IsRestoredAfterItsRemovalAsync()

@@ -131,7 +131,7 @@ internal sealed class VolumeSteps(
         VolumeDirectory? present = _directory switch
         {
             null => await Engine.FindAsync(session.Volume, ct),
-            { IsOnDisk: true } => _directory.Existing,
+            { IsOnDisk: true } when Directory.Exists(_directory.Path) => _directory.Existing,
             _ => null,
         };
         await BlockingWork.RunAsync(() => present?.CheckSpace(sizeBytes));

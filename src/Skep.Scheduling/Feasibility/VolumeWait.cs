@@ -40,10 +40,7 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
         string release = isVolume
             ? $"To start with an empty volume on another node: swarmctl volume release {held.Volume}"
             : BindAdvice.Leave(held.BoundBy!);
-        string ofStack = task.Stack is null ? "" : $"If only its stack has backups: swarmctl stack restore {task.Stack} --replace. ";
-        string restore = isVolume
-            ? $"If the node is lost, restore a backup: swarmctl volume restore {held.Volume} --replace --node NODE. {ofStack}"
-            : "";
+        string restore = AdviseRestore(isVolume ? held.Volume : null, task.Stack);
         string rejoined = isVolume
             ? $"If the machine has rejoined, or another node has the data: swarmctl volume release {held.Volume} --to NODE. "
             : "";
@@ -89,6 +86,20 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
         (NodeStatus.Types.State.Disconnected, _) => "disconnected",
         _ => "unknown",
     };
+
+    // A directory is only in the backups of its stack.
+    private static string AdviseRestore(string? volume, string? stack)
+    {
+        string ofVolume = $"If the node is lost, restore a backup: swarmctl volume restore {volume} --replace --node NODE. ";
+        string ofStack = $"swarmctl stack restore {stack} --replace. ";
+        return (volume, stack) switch
+        {
+            (null, null) => "",
+            (null, _) => $"If the node is lost, restore the whole stack from its backup: {ofStack}",
+            (_, null) => ofVolume,
+            _ => $"{ofVolume}If only its stack has backups, restore all its volumes: {ofStack}",
+        };
+    }
 
     private static VolumeWait OnlyOldCopy(VolumeOnNode old, string name) => new(
         $"volume {old.Volume} was released, and only node {name}, which has its old data, can run the task",

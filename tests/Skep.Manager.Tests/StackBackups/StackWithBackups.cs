@@ -56,13 +56,15 @@ public abstract class StackWithBackups : CheckedCluster
 
     protected VolumeOperation BackUpStack() => Await(Backups.Backup(new() { Stack = Shop.Name }, StackCluster.Call));
 
-    protected VolumeOperation RestoreStack()
+    protected VolumeOperation RestoreStack() => RequestRestore().Operation;
+
+    protected RestoreStackResponse RequestRestore()
     {
         var request = new RestoreStackRequest { From = new() { Stack = Shop.Name }, Replace = true };
         PreparedRestore prepared = Await(Backups.PrepareRestore(request, StackCluster.Call));
         RestoreStackResponse response = Await(Backups.Restore(prepared.Request, StackCluster.Call));
         Assert.Empty(response.Plan.AllErrors());
-        return response.Operation;
+        return response;
     }
 
     /// <summary>Adds a test's faults to a session.</summary>

@@ -115,6 +115,7 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
         }
         CheckReplicas(planned);
         planned.Plan.Warnings.Add(FindMismatches(store).Select(static text => new SpecProblem { Message = text }));
+        WarnAboutIntactData(planned.Plan, [.. volumes.Where(static volume => volume.NodeId is not null).Select(static v => v.Name)]);
 
         bool Exists(string volume) => store.Read(view => VolumeChecks.FindNode(view, volume)) is not null
             || planned.Plan.Volumes.Any(found => found.Name == volume && found.Adopted);
@@ -173,6 +174,19 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
         IEnumerable<string> newer = mounted.Except(restored).Where(name => store.Read(view => StoredVolumes.Find(view, name)) is not null);
         return unused.Select(static name => $"no restored service mounts volume {name}")
             .Concat(newer.Select(static name => $"volume {name} is not in the backup, and keeps its present data"));
+    }
+
+    // Whoever restores what a node has lost may not expect the rest to go back in time.
+    private void WarnAboutIntactData(StackPlan plan, List<string> intact)
+    {
+        if (request.Replace && intact.Count > 0 && intact.Count < Volumes.Count)
+        {
+            plan.Warnings.Add(new SpecProblem
+            {
+                Message = $"data that is not lost also returns to {stack.Manifest.CreatedAt.ToDateTimeOffset():u}, and its later changes "
+                    + $"stay under other names: {UserText.List(intact)}",
+            });
+        }
     }
 
     // An administrator may have given a team's service data that the team itself may not mount. The copy would be the team's.

@@ -14,11 +14,17 @@ build tests/Skep.Streams.Tests || { cat build.log; exit 1; }
 cp -a src/Skep.Streams sound
 tests=tests/Skep.Streams.Tests/bin/Release/net10.0 missed=0 name=
 
+# Planted_faults compares the lists with the sources, so it would fail for every fault.
+simulate() {
+  "$tests/Skep.Streams.Tests" -noColor -stopOnFail -class 'Skep.Streams.Tests.Cluster.*' -class- '*.Planted_faults' >test.log 2>&1 </dev/null
+}
+simulate || { cat test.log; echo "The tests fail without a fault, so their failures would prove nothing." >&2; exit 1; }
+
 try() {
   [[ -n $name && $name == *"${1:-}"* ]] || return 0
   build src/Skep.Streams --no-restore --no-dependencies --no-incremental || { cat build.log; exit 1; }
   cp src/Skep.Streams/bin/Release/net10.0/Skep.Streams.dll "$tests"
-  if "$tests/Skep.Streams.Tests" -noColor -stopOnFail -class 'Skep.Streams.Tests.Cluster.*' >test.log 2>&1 </dev/null; then
+  if simulate; then
     echo "MISSED  $name"
     missed=$((missed + 1))
   else

@@ -16,7 +16,8 @@ tests=tests/Skep.Streams.Tests/bin/Release/net10.0 missed=0 name=
 
 # Planted_faults compares the lists with the sources, so it would fail for every fault.
 simulate() {
-  "$tests/Skep.Streams.Tests" -noColor -stopOnFail -class 'Skep.Streams.Tests.Cluster.*' -class- '*.Planted_faults' >test.log 2>&1 </dev/null
+  "$tests/Skep.Streams.Tests" -noColor -stopOnFail -class 'Skep.Streams.Tests.Cluster.*' -class- '*.Planted_faults' \
+    >test.log 2>&1 </dev/null
 }
 simulate || { cat test.log; echo "The tests fail without a fault, so their failures would prove nothing." >&2; exit 1; }
 

@@ -305,7 +305,7 @@ public sealed class ResolvedStack
             {
                 Field = field,
                 Message = $"external {kind} {UserText.Short(name)} not found: create it with swarmctl {kind} create, or declare it in "
-                    + "the stack",
+                    + "the stack. If it belongs to another stack, deploy or restore that one first",
                 Code = (uint)Grpc.Core.StatusCode.NotFound,
             });
         }

@@ -58,7 +58,8 @@ public sealed class The_plan_of_a_stack
                 "it depends on shop_typo, which is not a service of the stack: add that service, or remove the dependency",
                 "it depends on shop_debug, whose profile is not active: activate the profile, or set required: false",
                 "it waits for shop_a to complete, but only jobs complete: give shop_a the mode replicated-job",
-                "external network proxy not found: create it with swarmctl network create, or declare it in the stack",
+                "external network proxy not found: create it with swarmctl network create, or declare it in the stack. If it belongs to "
+                + "another stack, deploy or restore that one first",
                 "the stack has more than one service named shop_d: rename one",
                 "the mode cannot change from replicated to global: remove the service with swarmctl service rm shop_agent and deploy "
                 + "again, or give it another name",

@@ -42,6 +42,7 @@ public sealed class ResolvedStack
     private readonly StackObjects _cluster;
     private readonly Action<ServiceSpec, ServiceSpec?>? _pinImage;
     private readonly bool _hasComposeDefaults;
+    private readonly HashSet<string> _directoryVolumes;
     private readonly ILookup<(Type, string), IStoreObject> _versions;
     private readonly HashSet<(Type, string)> _takenNames;
     private readonly Dictionary<(Type, string), IStoreObject> _declared = [];
@@ -63,6 +64,7 @@ public sealed class ResolvedStack
     {
         StackSpec stack = request.Stack;
         (_cluster, _pinImage, _hasComposeDefaults) = (cluster, pinImage, stack.HasComposeDefaults);
+        _directoryVolumes = [.. stack.DirectoryVolumes];
         _versions = cluster.Members.OrderBy(NumberOf).ToLookup(static stored => KeyOf(stored.GetType(), DeclaredNameOf(stored)));
         IStoreObject[] declared =
         [
@@ -263,6 +265,9 @@ public sealed class ResolvedStack
         var holder = (Service?)_cluster.Named(typeof(Service), spec.Annotations?.Name ?? "");
         if (holder is not null && _cluster.Owns(holder))
         {
+            // The leader has put a directory's volume into the label, so that further replicas run with its data.
+            IEnumerable<string> grouped = SkepLabels.Requested(holder.Spec).GroupedVolumes.Where(_directoryVolumes.Contains);
+            VolumeGroups.Add(spec, grouped.Intersect(VolumeGroups.MountedBy(spec)));
             spec = KeptSettings.Merge(spec, holder.Spec, declared.KeepsReplicas, _pinImage, stack);
             return new(declared, spec, holder, null, missing);
         }

@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Api;
+using Skep.Manager.Control;
 using Skep.Specs;
 using Skep.Specs.Stacks;
 using Skep.Store;
@@ -190,6 +191,29 @@ public sealed class A_stack_from_one_machine
 
         Assert.Equal([node, node, node], NodesOf("db"));
         Assert.Empty(_c.Plan(OnDirectory(replicas: 3)).Actions());
+    }
+
+    [Fact]
+    public void Keeps_replicas_with_the_data_of_a_directory_when_its_service_is_scaled_directly()
+    {
+        Deploy(OnDirectory(replicas: 1));
+        Assert.Empty(_c.Plan(OnDirectory(replicas: 1)).Actions());
+        _c.Remove();
+        Deploy(OnDirectory(replicas: 1));
+        Assert.Empty(Deploy(OnDirectory(replicas: 1)).Actions());
+        Service service = _c.Service("db")!;
+        string node = NodeOf("db");
+        var scale = new UpdateServiceRequest
+        {
+            ServiceId = service.Id,
+            ServiceVersion = service.Meta.Version,
+            Spec = new(service.Spec) { Replicated = { Replicas = 3 } },
+        };
+
+        _c.Manager.Write(tx => new Admission(tx, new(), new()).UpdateServiceDirectly(scale));
+        _c.Manager.Run(10);
+
+        Assert.Equal([node, node, node], NodesOf("db"));
     }
 
     [Fact]

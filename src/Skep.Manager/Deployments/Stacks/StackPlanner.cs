@@ -158,9 +158,13 @@ internal sealed class StackPlanner
     {
         HashSet<string> onOneNode =
             _store.Read(view => new DirectoryPlan(view, _request.Stack, _scope).VolumesOnOneNode(_objects.Members.OfType<Service>()));
-        foreach (ServiceSpec spec in _stack.Services.Select(static service => service.Spec).Where(static s => !NamedVolumes.HasOneTask(s)))
+        foreach (ResolvedService service in _stack.Services)
         {
-            VolumeGroups.Add(spec, VolumeGroups.MountedBy(spec).Where(onOneNode.Contains));
+            // A single replica may be scaled later. If it has the volume already, the label alone is not worth an update.
+            List<string> settled = service.Stored is { } stored && NamedVolumes.HasOneTask(service.Spec)
+                ? VolumeGroups.MountedBy(stored.Spec)
+                : [];
+            VolumeGroups.Add(service.Spec, VolumeGroups.MountedBy(service.Spec).Where(onOneNode.Contains).Except(settled));
         }
     }
 

@@ -26,9 +26,15 @@ public static class BindAdvice
             : $"{move}. To start over, with an empty directory if no node has data: {SetNode(spec.Annotations.Name, SkepLabels.AnyNode)}";
     }
 
-    public static VolumeWait Missing(Service service, string path, Node node) => new(
-        $"the data of directory {UserText.Short(path)} is missing on node {UserText.Short(ObjectNames.Of(node))}",
-        $"Mount its disk or put the files back, and the task continues. {Leave(service.Spec)}");
+    public static VolumeWait Missing(Service service, string path, Node node)
+    {
+        string restore = StackLabels.StackOf(service.Spec.Annotations) is { } stack
+            ? $"If they are lost, restore the whole stack from its backup: swarmctl stack restore {stack} --replace. "
+            : "";
+        return new(
+            $"the data of directory {UserText.Short(path)} is missing on node {UserText.Short(ObjectNames.Of(node))}",
+            $"Mount its disk or put the files back, and the task continues. {restore}{Leave(service.Spec)}");
+    }
 
     // Its constraint would contradict another value of the label.
     private static bool IsHeldByStack(ServiceSpec spec) =>

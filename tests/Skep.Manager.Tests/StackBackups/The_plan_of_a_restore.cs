@@ -1,33 +1,32 @@
-using Docker.Swarmkit.V1;
 using Skep.Manager.Tests.Volumes;
 using Skep.Manager.VolumeOperations;
 using Skep.V1;
 
 namespace Skep.Manager.Tests.StackBackups;
 
-/// <summary>A stack has the volumes "rows" and "files", on different nodes.</summary>
+/// <summary>A stack has the volumes "rows" and "files".</summary>
 [Slow]
 [Collection<WithRealAgents>]
 public sealed class The_plan_of_a_restore : StackWithBackups
 {
     [Fact]
-    public Task Warns_after_the_loss_of_a_node_that_the_other_data_goes_back_too() => TestThread.StartAsync(() =>
+    public Task Warns_that_intact_data_goes_back_too() => TestThread.StartAsync(() =>
     {
         DeployAndBackUp();
-        string lost = Cluster.Store.Read(static view => VolumeChecks.FindNode(view, "files"))!;
-        Cluster.Change(lost, static node => node.Status.State = NodeStatus.Types.State.Down);
 
-        SpecProblem warning = Assert.Single(RequestRestore().Plan.Warnings, IsAboutIntactData);
-
-        Assert.EndsWith("stay under other names: rows", warning.Message);
+        Assert.Single(PlanWarnings(), static text => text.Contains("also intact ones", StringComparison.Ordinal));
     });
 
     [Fact]
-    public Task Has_no_such_warning_if_nothing_is_lost() => TestThread.StartAsync(() =>
+    public Task Names_a_volume_that_it_takes_out_of_use() => TestThread.StartAsync(() =>
     {
         DeployAndBackUp();
+        Deploy([StormStack.WithVolume("web", "web:1", replicas: 1, "uploads")]);
+        Run(2);
 
-        Assert.DoesNotContain(RequestRestore().Plan.Warnings, IsAboutIntactData);
+        Assert.Equal(
+            "volume uploads is in use now, but not in the restored stack; it keeps its data",
+            Assert.Single(PlanWarnings(), static text => text.Contains("in use now", StringComparison.Ordinal)));
     });
 
     protected override void Write()
@@ -36,8 +35,7 @@ public sealed class The_plan_of_a_restore : StackWithBackups
 
     private protected override IVolumeSession Intercept(IVolumeSession session, VolumeSessionRequest request) => session;
 
-    private static bool IsAboutIntactData(SpecProblem warning) =>
-        warning.Message.StartsWith("data that is not lost", StringComparison.Ordinal);
+    private List<string> PlanWarnings() => [.. RequestRestore().Plan.Warnings.Select(static warning => warning.Message)];
 
     private void DeployAndBackUp()
     {

@@ -114,8 +114,8 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
             });
         }
         CheckReplicas(planned);
-        planned.Plan.Warnings.Add(FindMismatches(store).Select(static text => new SpecProblem { Message = text }));
-        WarnAboutIntactData(planned.Plan, [.. volumes.Where(static volume => volume.NodeId is not null).Select(static v => v.Name)]);
+        planned.Plan.Warnings.Add(
+            FindMismatches(store).Concat(DescribePresentData(store)).Select(static text => new SpecProblem { Message = text }));
 
         bool Exists(string volume) => store.Read(view => VolumeChecks.FindNode(view, volume)) is not null
             || planned.Plan.Volumes.Any(found => found.Name == volume && found.Adopted);
@@ -176,16 +176,22 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
             .Concat(newer.Select(static name => $"volume {name} is not in the backup, and keeps its present data"));
     }
 
-    // Whoever restores what a node has lost may not expect the rest to go back in time.
-    private void WarnAboutIntactData(StackPlan plan, List<string> intact)
+    private IEnumerable<string> DescribePresentData(ClusterStore store)
     {
-        if (request.Replace && intact.Count > 0 && intact.Count < Volumes.Count)
+        List<Service> present = [.. StackData.ServicesByStack(store.CaptureLists())[stack.Name]];
+
+        // Whoever restores what was lost may not expect the rest to go back in time.
+        if (present.Count > 0 && Volumes.Count > 1)
         {
-            plan.Warnings.Add(new SpecProblem
-            {
-                Message = $"data that is not lost also returns to {stack.Manifest.CreatedAt.ToDateTimeOffset():u}, and its later changes "
-                    + $"stay under other names: {UserText.List(intact)}",
-            });
+            yield return "all volumes and directories return to the backup, also intact ones, whose present data stays under other names";
+        }
+        IEnumerable<string> mounted = request.Deploy.Stack.Services.SelectMany(static service => VolumesOf(service.Spec));
+        IEnumerable<string> dropped = present.Where(static service => !service.Spec.IsJob())
+            .SelectMany(static service => VolumesOf(service.Spec)).Except(mounted).Except(Volumes.Select(static volume => volume.Name))
+            .Where(name => !NamedVolumes.IsAnonymous(name) && store.Read(view => StoredVolumes.Find(view, name)) is not null);
+        foreach (string name in dropped)
+        {
+            yield return $"volume {name} is in use now, but not in the restored stack; it keeps its data";
         }
     }
 

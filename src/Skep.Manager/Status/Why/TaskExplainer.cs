@@ -231,7 +231,10 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
                 + $"swarmctl service rm {NameOf(task)}";
         }
         string retry = SkepLabels.Of(task).IsScheduled ? $"run {NameOf(task)}" : $"update {NameOf(task)} --force";
-        return $"Fix the cause, then run swarmctl service {retry}; or change --restart-condition or --restart-max-attempts.";
+        string advice = $"Fix the cause, then run swarmctl service {retry}; or change --restart-condition or --restart-max-attempts.";
+        bool isStepOfStack = cluster.Service(task.ServiceId)?.Spec is { } spec
+            && StackRollback.IsLeftAlone(spec) && StackLabels.StackOf(spec.Annotations) is not null;
+        return isStepOfStack ? $"{advice} If services wait for this job, deploy the stack again instead." : advice;
     }
 
     private static Reason Stopping(SwarmTask task, Node? node) => TaskFacts.IsUnreachable(node) && task.NodeId.Length > 0

@@ -37,7 +37,7 @@ try() {
 while IFS= read -r line; do
   case $line in
     '#'*) ;;
-    '') try "$@" ;;
+    '') try "$@"; name= ;;
     $'\t'*)
       IFS=$'\t' read -r file text replacement <<<"$line"
       source=$(<"src/Skep.Streams/$file")

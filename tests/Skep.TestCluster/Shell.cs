@@ -41,7 +41,7 @@ internal static class Shell
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         deadline.CancelAfter(timeout ?? Timeout);
         StringBuilder output = new(), errors = new();
-        Task reading = Task.WhenAll(
+        var reading = Task.WhenAll(
             ReadAsync(process.StandardOutput, output, deadline.Token), ReadAsync(process.StandardError, errors, deadline.Token));
         try
         {

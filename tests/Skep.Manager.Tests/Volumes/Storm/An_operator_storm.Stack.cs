@@ -121,7 +121,10 @@ public sealed partial class An_operator_storm
         {
             Change(newer.Groups[1].Value, spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = newer.Groups[2].Value);
         }
-        if (advice.Contains("swarmctl stack restore shop", StringComparison.Ordinal))
+
+        // The operator knows that a missing directory is only on a disk that is not mounted.
+        string applicable = Regex.Replace(advice, @"If they are lost, restore [^.]*\.", "");
+        if (applicable.Contains("swarmctl stack restore shop", StringComparison.Ordinal))
         {
             IgnoreRefusal(StartRestore);
         }

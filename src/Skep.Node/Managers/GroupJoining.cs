@@ -98,9 +98,9 @@ internal sealed partial class GroupJoining(
             }
             catch (Exception e) when (!ct.IsCancellationRequested && e is not ObjectDisposedException)
             {
-                string reason = IsVoterWithoutLeader(members.View) ? whyNoLeader()
-                    : e is RpcException { Status.Detail: [_, ..] detail } ? detail : e.Message;
-                if (reason != lastReason)
+                // A removal is final, and the managers that were removed too cannot know of it.
+                string reason = Explain(e);
+                if (reason != lastReason && !RemovedNode.IsRefusal(lastReason))
                 {
                     lastReason = reason;
                     LogNotYet(logger, reason);
@@ -111,9 +111,20 @@ internal sealed partial class GroupJoining(
         }
     }
 
+    private string Explain(Exception failure)
+    {
+        string error = failure is RpcException { Status.Detail: [_, ..] detail } ? detail : failure.Message;
+        if (RemovedNode.IsRefusal(error))
+        {
+            return RemovedNode.WithRemedy(error);
+        }
+
+        // The last manager's error does not explain why there is no leader.
+        return IsVoterWithoutLeader(members.View) ? whyNoLeader() : error;
+    }
+
     private bool IsIn(MembersView view) => view.Find(view.SelfId)?.Address == own.Current;
 
-    // The last manager's error does not explain why there is no leader.
     private static bool IsVoterWithoutLeader(MembersView view) => view.LeaderId == 0 && view.Voters.Any(v => v.Id == view.SelfId);
 
     private bool IsHeard(MembersView view) => IsIn(view) && view.LeaderId != 0;

@@ -263,11 +263,18 @@ internal sealed partial class ManagerHost : IAsyncDisposable
     private async Task ReachAsync(ulong member, string address, CancellationToken ct) =>
         await (await ManagerLog.DialAsync(_node.Identity, Store.MemberId, member, address, ct)).DisposeAsync();
 
-    private List<string> OtherManagers() =>
-    [
-        .. KnownManagers.Load(_node.State).Where(m => m.NodeId != _node.Identity.Current.NodeId).Select(static m => m.Address),
-        .. _node.Options.JoinAddress is { } join ? (ReadOnlySpan<string>)[join] : [],
-    ];
+    // The agent learns of a new manager later than the Raft log does.
+    private List<string> OtherManagers()
+    {
+        MembersView view = Store.Members.View;
+        string[] addresses =
+        [
+            .. KnownManagers.Load(_node.State).Where(m => m.NodeId != _node.Identity.Current.NodeId).Select(static m => m.Address),
+            .. _node.Options.JoinAddress is { } join ? (ReadOnlySpan<string>)[join] : [],
+            .. view.Members.Where(m => m.Id != view.SelfId).Select(static m => m.Address),
+        ];
+        return [.. addresses.Distinct()];
+    }
 
     private string NameOf(ulong member) => Store.Store.Read(view =>
         view.List<Docker.Swarmkit.V1.Node>().FirstOrDefault(n => MemberIds.IsOf(member, n.Id)) is { } node

@@ -44,11 +44,14 @@ public sealed class A_quorum_lost_permanently
         c.JoinManager("node-5", token);
         await c.ReachableAsync(3);
 
+        // As if it had died before its agent learned of the other managers, so that only its Raft log knows them.
+        await File.WriteAllTextAsync(Path.Combine(lost[1].StateDirectory, "state.json"), "[]", TestContext.Current.CancellationToken);
         int said = lost[1].Log.Length;
         lost[1].Start();
         await Wait.Until(
             "a manager that was given up hears why it is refused",
-            () => lost[1].Log[said..].Contains("was removed from swarm", StringComparison.Ordinal));
+            () => Task.FromResult(lost[1].Log[said..].Contains("was removed from swarm; to join again", StringComparison.Ordinal)),
+            () => Task.FromResult(lost[1].Log[said..]));
         Assert.Equal(3, (await c.NodesAsync()).Count(n => n.ManagerStatus is not null));
     }
 }

@@ -92,7 +92,7 @@ count() {
   if [ "$f" = 0 ] && [ "$status" != 0 ]; then f=1; fi
   if [ "$f" -gt 0 ]; then
     cat "$out"
-    failures+=$(grep -F '[FAIL]' -A 5 "$out" | cut -c -400 || true)$'\n'
+    failures+=$(grep -F '[FAIL]' -A 30 "$out" | cut -c -400 || true)$'\n'
   fi
   grep -E '\[SKIP\]' -A 1 "$out" || true
   if [ -n "$forbid_skips" ] && [ "$s" -gt 0 ]; then

@@ -116,6 +116,39 @@ public sealed class Data_in_other_places(Data_in_other_places.TwoNodes fixture) 
         }
     }
 
+    [Fact]
+    public async Task A_host_directory_that_is_deleted_under_a_running_task_is_reported_and_a_replaced_file_is_not()
+    {
+        LanCluster c = await fixture.GetAsync();
+        string parent = $"/srv/skep-test-{Guid.NewGuid():N}";
+        try
+        {
+            await c.Outside.RunAsync($"mkdir -p {parent}/data; echo first >{parent}/data/file; echo first >{parent}/settings");
+            await CreateAsync(
+                c,
+                "deleted",
+                Idle,
+                ["--constraint", $"node.hostname=={c[1].Name}", .. Bind("settings", "/settings"), .. Bind("data", "/my data/")]);
+            SwarmTask first = (await c.Skep.RunsAsync("deleted", 1))[0];
+
+            await c.Outside.RunAsync($"cd {parent}; sed -i s/first/second/ settings; rm -r data; mkdir data; echo second >data/file");
+
+            await c.UntilPrintsAsync($"mount /my data/: its directory {parent}/data was deleted", "service", "why", "deleted");
+            Assert.Contains("reports a problem with task deleted.1", await c.Skep.OkAsync("cluster", "status"), StringComparison.Ordinal);
+            Assert.Contains("service update deleted --force", await c.Skep.OkAsync("service", "why", "deleted"), StringComparison.Ordinal);
+            await c.Skep.OkAsync("service", "update", "deleted", "--force");
+            await c.Skep.RunsAsync("deleted", 1, task => task.Id != first.Id && task.Status.Err.Length == 0);
+            Assert.Equal("second\n", await c.Skep.OkAsync("exec", "deleted.1", "cat", "/my data/file"));
+            await c.RemoveAsync("deleted");
+        }
+        finally
+        {
+            _ = (await Shell.RunAsync("rm", ["-rf", parent])).Ok;
+        }
+
+        string[] Bind(string source, string target) => ["--mount", $"type=bind,source={parent}/{source},target={target}"];
+    }
+
     [Theory]
     [InlineData("files")]
     [InlineData("files.tar.gz")]

@@ -39,6 +39,9 @@ internal static class ContainerMismatch
         return mismatches.FirstOrDefault(static mismatch => mismatch is not null);
     }
 
+    /// <summary>The path in the container that a mount's target names.</summary>
+    public static string Normalize(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, "/"));
+
     private static string? CompareAddresses(Attachment attachment, SwarmTask task, ContainerInspectResponse container)
     {
         string network = $"network {attachment.Network.Name}";
@@ -103,8 +106,6 @@ internal static class ContainerMismatch
 
     private static bool IsAddress(string? text, IPAddress expected) =>
         IPAddress.TryParse(text, out IPAddress? address) && address.Equals(expected);
-
-    private static string Normalize(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, "/"));
 
     private static string OrNone(string? text) => string.IsNullOrEmpty(text) ? "none" : text;
 }

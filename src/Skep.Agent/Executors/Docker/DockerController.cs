@@ -33,6 +33,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private readonly ContainerFiles _files;
     private readonly ContainerOverlays _overlays;
     private readonly ContainerMounts _mounts;
+    private readonly DeletedBinds _deletedBinds;
     private readonly ContainerCreation _creation;
     private readonly ContainerEngineApi _engineApi;
     private readonly SharedNetwork? _sharedNetwork;
@@ -53,6 +54,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         _healthTimer = new PodmanHealthTimer(services);
         _files = new ContainerFiles(services.Engine, _name);
         _mounts = new ContainerMounts(task, dependencies, _overlays, services);
+        _deletedBinds = new DeletedBinds(task);
         _engineApi = new ContainerEngineApi(task, services);
         _creation = new ContainerCreation(_name, task, _watch, _overlays, services);
         _stop = new ContainerStop(_name, task.Id, _watch, services) { Grace = GraceOf(task) };
@@ -259,6 +261,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             [
                 _sharedNetwork is null ? _health.PollInterval : SharedNetwork.CheckInterval,
                 needsPortRules ? PodmanPorts.CheckInterval : null,
+                _deletedBinds.CheckInterval,
                 await _healthTimer.RunIfDueAsync(container, ct),
             ];
             await _watch.NextAsync(inspection, ct, nextChecks.Min());
@@ -380,7 +383,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         }
 
         // A running task may still be of use, and an upgrade alone restarts nothing. So the user decides when it is replaced.
-        string? fault = lacksPortRules ? PodmanPorts.Closed : FindMismatch(inspection);
+        string? fault = lacksPortRules ? PodmanPorts.Closed : FindMismatch(inspection) ?? _deletedBinds.Find(inspection.Container);
         return fault is null ? "" : $"{fault}. {TaskReplacement.Advise(_task)}";
     }
 

@@ -1,0 +1,64 @@
+using System.Text.RegularExpressions;
+using Docker.DotNet.Models;
+using Skep.Api;
+using SpecMount = Docker.Swarmkit.V1.Mount;
+
+namespace Skep.Agent.Executors.Docker;
+
+/// <summary>
+/// Finds a bound directory that was deleted on the node while its container runs. The container keeps the deleted directory, even if the
+/// path is created again: it is empty, and nothing can be written to it.
+/// </summary>
+internal sealed partial class DeletedBinds(SwarmTask task)
+{
+    // The kernel appends this to the root of such a mount; see proc_pid_mountinfo(5).
+    private const string DeletedSuffix = "//deleted";
+    private const int RootField = 3, MountPointField = 4;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
+
+    private readonly List<SpecMount> _binds = [.. task.Spec.Container.Mounts.Where(static m => m.Type == SpecMount.Types.Type.Bind)];
+
+    /// <summary>How often to check, because the engine sends no event; null for a task without binds.</summary>
+    public TimeSpan? CheckInterval => _binds.Count > 0 ? Interval : null;
+
+    /// <summary>Describes the first such bind; null if there is none, or if this node cannot see the container's process.</summary>
+    public string? Find(ContainerInspectResponse? container)
+    {
+        if (_binds.Count == 0 || container?.State is not { Running: true, Pid: var pid } || !ContainerProcess.BelongsTo(pid, container.ID))
+        {
+            return null;
+        }
+
+        // Editors and package managers replace files all the time, and the container can still read the old one.
+        List<string> deleted = ReadDeletedMountPoints(pid).FindAll(path => Directory.Exists($"/proc/{pid}/root{path}"));
+        return _binds.Find(bind => deleted.Contains(ContainerMismatch.Normalize(bind.Target))) is { } found
+            ? $"mount {UserText.Short(found.Target)}: its directory {UserText.Short(found.Source)} was deleted on the node, so the "
+                + "container cannot read or write files there"
+            : null;
+    }
+
+    private static List<string> ReadDeletedMountPoints(long pid)
+    {
+        try
+        {
+            IEnumerable<string> mountPoints =
+                from line in File.ReadLines($"/proc/{pid}/mountinfo")
+                let fields = line.Split(' ')
+                where fields[RootField].EndsWith(DeletedSuffix, StringComparison.Ordinal)
+                select Unescape(fields[MountPointField]);
+            return [.. mountPoints];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The process has exited meanwhile, which the engine reports.
+            return [];
+        }
+    }
+
+    private static string Unescape(string path) =>
+        OctalEscape().Replace(path, static match => ((char)Convert.ToInt32(match.Groups[1].Value, 8)).ToString());
+
+    [GeneratedRegex(@"\\([0-7]{3})")]
+    private static partial Regex OctalEscape();
+}

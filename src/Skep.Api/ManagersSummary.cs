@@ -14,6 +14,10 @@ public static class ManagersSummary
         {
             return $"No managers known: {status.Why}";
         }
+        if (RemovedNode.IsRefusal(status.Why))
+        {
+            return $"This manager's {status.Why}; {status.Mend}";
+        }
         int up = voters.Count(static m => m.Reachable);
         return $"{up} of {voters.Count} managers up: {Rest(status, voters.Count, voters.Count - up)}";
     }

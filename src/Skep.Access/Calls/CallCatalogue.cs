@@ -218,7 +218,7 @@ public static class CallCatalogue
             ("RebalanceService", Write(On<Service, RebalanceServiceRequest>(Operate, static r => r.ServiceId)))),
         .. Own(
             nameof(Managers), static () => Managers.Descriptor,
-            ("Status", Read(Everywhere(View))), ("MarkSilentNodesDown", Write(Everywhere(Operate))),
+            ("Status", Read(Everywhere(View)) with { WorksWithoutStore = true }), ("MarkSilentNodesDown", Write(Everywhere(Operate))),
             ("FinalizeUpgrade", Write(Closed)),
             ("CannotManage", OfManagers), ("Backup", Write(Closed))),
         .. Own(

@@ -23,6 +23,11 @@ public sealed record CallRule(NodeAccess Nodes, Responder Responder)
     /// <summary>Whether a follower ends the forwarded call as soon as the leader changes, so that the caller reconnects.</summary>
     public bool EndsWithLeader { get; init; }
 
+    /// <summary>
+    /// Whether a manager with an empty store responds on its control socket. After a restart, the store may be empty until an election.
+    /// </summary>
+    public bool WorksWithoutStore { get; init; }
+
     /// <summary>How the receiving manager proxies the call to the leader; null if it only forwards it.</summary>
     public V1.ProxiedCall.Types.Method? ProxiedAs { get; init; }
 

@@ -102,7 +102,8 @@ internal sealed class LeaderForwarder : IDisposable
             GrpcRefusal.Write(http, StatusCode.Unavailable, _watch.WhyNoLeader());
             return;
         }
-        if (!IsBootstrapped())
+        bool needsStore = !rule.WorksWithoutStore || http.Features.Get<ControlSocketFeature>() is null;
+        if (needsStore && !IsBootstrapped())
         {
             GrpcRefusal.Write(http, StatusCode.Unavailable, _watch.WhyNothingIsKnown());
             return;

@@ -28,6 +28,18 @@ internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> i
         && members() is { LeaderId: 0 } view && view.Voters.ToList() is var voters
         && voters.Count(v => isConnected(v.Id)) <= voters.Count / 2;
 
+    /// <summary>Another manager's statement that this one was removed from the cluster; null while there is none, or a leader.</summary>
+    public string? Removal => _leaderless?.Removal;
+
+    /// <summary>Records such a statement. This manager's own log ends before its removal, so it cannot know otherwise.</summary>
+    public void NoteRemoval(string nodeId)
+    {
+        if (_leaderless is { } known)
+        {
+            Interlocked.CompareExchange(ref _leaderless, known with { Removal = RemovedNode.Refusal(nodeId) }, known);
+        }
+    }
+
     /// <summary>Records the group's current state.</summary>
     public void Observe(MembersView view)
     {
@@ -63,6 +75,11 @@ internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> i
 
     private string Missing()
     {
+        // Forcing a new cluster here would create a second one with the same ID.
+        if (Removal is { } removal)
+        {
+            return $"This manager's {RemovedNode.WithRemedy(removal)}";
+        }
         List<ClusterMember> voters = [.. members().Voters];
         if (voters.Count == 0)
         {
@@ -82,5 +99,5 @@ internal sealed class LeaderWatch(Func<MembersView> members, Func<ulong, bool> i
                 + "permanently lost, start a remaining one with --force-new-cluster";
     }
 
-    private sealed record Leaderless(long Since, TimeSpan Grace);
+    private sealed record Leaderless(long Since, TimeSpan Grace, string? Removal = null);
 }

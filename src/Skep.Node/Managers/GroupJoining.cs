@@ -8,6 +8,7 @@ using Skep.Identity.Tls;
 using Skep.Linux;
 using Skep.Manager.Membership;
 using Skep.Node.Addresses;
+using Skep.Node.Forwarding;
 using Skep.Store.Members;
 
 namespace Skep.Node.Managers;
@@ -21,7 +22,7 @@ internal sealed partial class GroupJoining(
     NodeIdentitySource identity,
     OwnAddress own,
     Func<string> pickManager,
-    Func<string> whyNoLeader,
+    LeaderWatch watch,
     TimeProvider time,
     ILogger<GroupJoining> logger)
 {
@@ -98,9 +99,15 @@ internal sealed partial class GroupJoining(
             }
             catch (Exception e) when (!ct.IsCancellationRequested && e is not ObjectDisposedException)
             {
-                // A removal is final, and the managers that were removed too cannot know of it.
-                string reason = Explain(e);
-                if (reason != lastReason && !RemovedNode.IsRefusal(lastReason))
+                string error = e is RpcException { Status.Detail: [_, ..] detail } ? detail : e.Message;
+                if (RemovedNode.IsRefusal(error))
+                {
+                    watch.NoteRemoval(identity.Current.NodeId);
+                }
+
+                // The last manager's error does not explain why there is no leader.
+                string reason = IsVoterWithoutLeader(members.View) ? watch.WhyNoLeader() : error;
+                if (reason != lastReason)
                 {
                     lastReason = reason;
                     LogNotYet(logger, reason);
@@ -109,18 +116,6 @@ internal sealed partial class GroupJoining(
             await Task.Delay(pause, time, ct);
             pause = Backoff.Next(pause, MaxPause);
         }
-    }
-
-    private string Explain(Exception failure)
-    {
-        string error = failure is RpcException { Status.Detail: [_, ..] detail } ? detail : failure.Message;
-        if (RemovedNode.IsRefusal(error))
-        {
-            return RemovedNode.WithRemedy(error);
-        }
-
-        // The last manager's error does not explain why there is no leader.
-        return IsVoterWithoutLeader(members.View) ? whyNoLeader() : error;
     }
 
     private bool IsIn(MembersView view) => view.Find(view.SelfId)?.Address == own.Current;

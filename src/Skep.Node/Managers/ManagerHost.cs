@@ -86,6 +86,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         _uplinkLoop = new UplinkLoop(
             uplink, Store.Members, node.Identity, _parts.Nodes.Dispatcher, _leaderMethods.InvokeAsync, node.Time, uplinkLog);
         _watch = new LeaderWatch(() => Store.Members.View, Store.Members.IsConnected, NameOf, node.Time);
+        _parts.Quorum.Managers.Removal = () => _watch.Removal;
         _leadership = new Leadership(Store.Members, _parts, _watch, CompleteBootstrapAsync, node.Time, node.Logger<Leadership>());
         _gossip = new GossipRelay(Store.Store, new IPEndPoint(remote.Address, GossipRelay.Port), node.Time, node.Logger<GossipRelay>());
     }
@@ -230,8 +231,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         _own.Follow(Store.Members.Move);
         int attempt = 0;
         string PickManager() => GroupJoining.Pick(OtherManagers(), AddressFromHere, Store.Members.View.LeaderId != 0, attempt++);
-        var joining = new GroupJoining(
-            Store.Members, _node.Identity, _own, PickManager, _watch.WhyNoLeader, _node.Time, _node.Logger<GroupJoining>());
+        var joining = new GroupJoining(Store.Members, _node.Identity, _own, PickManager, _watch, _node.Time, _node.Logger<GroupJoining>());
         var keyChange = new DataKeyChange(_node.Keys, _log.Host.RotateDataKeyAsync, _node.Time, _node.Logger<DataKeyChange>());
         _background = Task.WhenAll(Task.Run(() => joining.RunAsync(_stopping.Token)), Task.Run(() => keyChange.RunAsync(_stopping.Token)));
         Failure = Failures.First([Store.Completion, _leadership.Completion, .. _services.Failures]);

@@ -90,6 +90,8 @@ internal sealed partial class RaftCore
 
     public ulong LastIndex => _log.LastIndex;
 
+    public ulong LastTerm => _log.LastTerm;
+
     /// <summary>What a leader knows of the members, itself included; empty elsewhere.</summary>
     public IReadOnlyDictionary<ulong, Progress> Members => _progress;
 

@@ -31,6 +31,9 @@ public sealed record ReplicaStatus(
     /// <summary>Per member how many entries it lacks on its disk, as a leader knows it; empty elsewhere.</summary>
     public IReadOnlyDictionary<ulong, ulong> LagByMember { get; init; } = new Dictionary<ulong, ulong>();
 
+    /// <summary>The term of the last entry of its log.</summary>
+    public ulong LastTerm { get; init; }
+
     /// <summary>The members that do not vote because they have lost entries, as far as known without a leader.</summary>
     public IReadOnlyList<ulong> Abstaining { get; init; } = [];
 }

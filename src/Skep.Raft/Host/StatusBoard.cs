@@ -101,6 +101,7 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
         RoleOf(core.Role), core.Term, core.Leader, core.Configuration, core.LastIndex, core.Commit, applied)
     {
         IsReady = IsReady(core, applied),
+        LastTerm = core.LastTerm,
         Abstaining = [.. core.Abstaining],
         LagByMember = core.Members.ToDictionary(static m => m.Key, m => core.LastIndex - Math.Min(core.LastIndex, m.Value.Match)),
     };

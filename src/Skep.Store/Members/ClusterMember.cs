@@ -37,6 +37,9 @@ public sealed record MembersView(
     ulong CommitIndex,
     ulong AppliedIndex)
 {
+    /// <summary>The term of the last entry of its log.</summary>
+    public ulong LastTerm { get; init; }
+
     /// <summary>The members that do not vote because they have lost entries, as far as known without a leader.</summary>
     public IReadOnlyList<ulong> Abstaining { get; init; } = [];
 

@@ -110,6 +110,7 @@ public sealed class GroupMembers
             status.CommitIndex,
             status.AppliedIndex)
         {
+            LastTerm = status.LastTerm,
             Abstaining = status.Abstaining,
         };
     }

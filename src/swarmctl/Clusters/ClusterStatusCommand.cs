@@ -60,6 +60,10 @@ internal static class ClusterStatusCommand
             s.Output.WriteLine(
                 $"{NameOf(status, status.AnsweredBy)}, the responding manager, has no leader: this is its last known state");
         }
+        if (status is { MayBeStale: true, LastLogIndex: > 0 })
+        {
+            s.Output.WriteLine($"Its log ends at term {status.LastLogTerm}, index {status.LastLogIndex}");
+        }
         if (status is { HasQuorum: true, MayBeStale: false })
         {
             await SinglePointsSection.WriteAsync(s, ct);

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
 
 namespace Skep.Acceptance.Managers;
@@ -52,6 +54,39 @@ public sealed class A_quorum_lost_permanently
             "a manager that was given up hears why it is refused",
             () => Task.FromResult(lost[1].Log[said..].Contains("was removed from swarm; to join again", StringComparison.Ordinal)),
             () => Task.FromResult(lost[1].Log[said..]));
+        Said status = await c.CtlAsync(lost[1], "cluster", "status");
+        Assert.Contains("was removed from swarm; to join again", status.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("--force-new-cluster", status.Output + status.Errors, StringComparison.Ordinal);
         Assert.Equal(3, (await c.NodesAsync()).Count(n => n.ManagerStatus is not null));
+    }
+
+    [Fact]
+    public async Task After_a_power_failure_the_status_of_each_manager_alone_shows_whose_log_ends_last()
+    {
+        await using SkepCluster c = await SkepCluster.StartManagersAsync(3);
+        (Daemon ahead, Daemon behind) = (c.Daemons[1], c.Daemons[2]);
+        await behind.KillAsync();
+        await c.WrittenAsync(() => c.CreateAsync("late", Sleep, "--replicas", "0"));
+        await Task.WhenAll(c.Manager.KillAsync(), ahead.KillAsync());
+
+        (ulong Term, ulong Index) earlier = await LogEndAloneAsync(c, behind), later = await LogEndAloneAsync(c, ahead);
+
+        Assert.True(later.CompareTo(earlier) > 0, $"{later} is not after {earlier}");
+        c.Ask(ahead.Start("--force-new-cluster"));
+        await Wait.Until("the acknowledged service is there", async () => await c.ServiceAsync("late") is not null, c.LogsAsync);
+    }
+
+    private static async Task<(ulong Term, ulong Index)> LogEndAloneAsync(SkepCluster c, Daemon manager)
+    {
+        manager.Start();
+        Said status = null!;
+        await Wait.Until(
+            "it shows its status", async () => (status = await c.CtlAsync(manager, "cluster", "status")).Exit == 0, c.LogsAsync);
+        await manager.KillAsync();
+
+        Assert.Contains("1 of 3 managers up: no quorum", status.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("finalize-upgrade", status.Output, StringComparison.Ordinal);
+        GroupCollection end = Regex.Match(status.Output, "Its log ends at term ([0-9]+), index ([0-9]+)").Groups;
+        return (ulong.Parse(end[1].Value, CultureInfo.InvariantCulture), ulong.Parse(end[2].Value, CultureInfo.InvariantCulture));
     }
 }

@@ -23,18 +23,21 @@ internal static class ManagerProblems
         {
             yield break;
         }
+
+        // After a restart, the store may be empty until a leader is elected.
+        string name = self.Hostname.Length > 0 ? self.Hostname : self.Address;
         (string summary, string fix) = status switch
         {
             _ when isLeaderDiskFull =>
                 ("The leader's disk is full, so the cluster accepts no changes", "Free space for its state directory."),
             { HasQuorum: true } => ("The managers cannot elect a leader", "Check their logs, disks and network."),
-            _ => ($"No quorum, as seen from {self.Hostname}: {status.Why}", status.Mend),
+            _ => ($"No quorum, as seen from {name}: {status.Why}", status.Mend),
         };
 
         // Of the managers that reach each other, one reports.
         bool reports = isLeaderDiskFull || self == reachable.MinBy(static m => m.RaftId);
         yield return new(
-            "quorum", "", ProblemSeverity.Critical, reports ? QuorumDelay : null, () => new(self.Hostname, summary, fix, "managers"));
+            "quorum", "", ProblemSeverity.Critical, reports ? QuorumDelay : null, () => new(name, summary, fix, "managers"));
     }
 
     /// <summary>A built-in service's own Raft group has no leader, although the managers have one.</summary>

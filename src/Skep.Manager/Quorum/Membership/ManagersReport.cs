@@ -14,7 +14,14 @@ internal static class ManagersReport
     public static ManagersStatus Of(
         MembersView view, IReadOnlyDictionary<ulong, MemberProgress> progress, Func<ulong, bool> isReachable, DateTimeOffset now)
     {
-        var status = new ManagersStatus { Term = view.Term, CommitIndex = view.CommitIndex, MayBeStale = view.LeaderId == 0 };
+        var status = new ManagersStatus
+        {
+            Term = view.Term,
+            CommitIndex = view.CommitIndex,
+            LastLogIndex = view.LastIndex,
+            LastLogTerm = view.LastTerm,
+            MayBeStale = view.LeaderId == 0,
+        };
         foreach (ClusterMember member in view.Members)
         {
             var shown = new ManagerMember

@@ -31,6 +31,9 @@ public sealed class ManagersService(
         set => _backup.Services = value;
     }
 
+    /// <summary>Returns another manager's statement that this one was removed from the cluster, or null.</summary>
+    public Func<string?> Removal { private get; set; } = static () => null;
+
     /// <summary>Knows the unresponsive nodes.</summary>
     public NodeDispatcher? Dispatcher { private get; init; }
 
@@ -72,7 +75,8 @@ public sealed class ManagersService(
         status.Silence = Dispatcher?.DescribeSilence();
         List<Node> nodes = store.Read(static view => view.List<Node>().ToList());
         status.StoreFormat = (uint)store.Format;
-        status.CanFinalizeUpgrade = store.Format < StoreFormat.Latest && FormatUpgrade.WhyNotYet(nodes, members) is null;
+        status.CanFinalizeUpgrade =
+            !status.MayBeStale && store.Format < StoreFormat.Latest && FormatUpgrade.WhyNotYet(nodes, members) is null;
         foreach (ManagerMember member in status.Members)
         {
             Name(member, nodes);
@@ -92,7 +96,12 @@ public sealed class ManagersService(
                 status.Awaited.Add(new AwaitedManager { NodeId = node.Id, Hostname = node.Description?.Hostname ?? "", Why = why });
             }
         }
-        return ManagersQuorum.Conclude(status);
+        ManagersQuorum.Conclude(status);
+        if (!status.HasQuorum && Removal() is { } removal)
+        {
+            (status.Why, status.Mend) = (removal, RemovedNode.Remedy);
+        }
+        return status;
     }
 
     public override Task<CannotManageResponse> CannotManage(CannotManageRequest request, ServerCallContext context)

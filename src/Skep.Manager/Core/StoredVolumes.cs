@@ -126,7 +126,9 @@ internal static class StoredVolumes
         {
             if (Find(tx, name) is { } volume && volume.CopyFor(service)?.Services.Contains(service) == true)
             {
-                Note(volume, volume.WithReleasedCopy(node, now));
+                StoredVolume listed = volume.WithReleasedCopy(node, now);
+                bool isWritten = NamedVolumes.WrittenBy(task).Any(mount => mount.Volume == name);
+                Note(volume, isWritten ? listed.WithSplitCopy(node.Id, service) : listed);
             }
         }
         foreach (StoredVolume volume in changed.Take(MaxRecordsPerTask))

@@ -59,7 +59,7 @@ public static class VolumeRecord
         }
         copy.Since = copy.Released ? now : copy.Since;
         copy.AwaitsFirstTask |= known is null or { Released: true };
-        (copy.Released, copy.OnlyTaskId) = (false, known is null ? assignedTaskId : "");
+        (copy.Released, copy.OnlyTaskId, copy.SplitBy) = (false, known is null ? assignedTaskId : "", "");
         return changed;
     }
 
@@ -102,6 +102,18 @@ public static class VolumeRecord
         }
         StoredVolume changed = volume.Clone();
         Add(changed, node, now)!.Released = true;
+        return changed;
+    }
+
+    /// <summary>Records that a service's replica writes to the copy on a node, if that copy is released.</summary>
+    public static StoredVolume WithSplitCopy(this StoredVolume volume, string nodeId, string service)
+    {
+        if (volume.CopyOn(nodeId) is not { Released: true } copy || copy.SplitBy == service)
+        {
+            return volume;
+        }
+        StoredVolume changed = volume.Clone();
+        changed.CopyOn(nodeId)!.SplitBy = service;
         return changed;
     }
 

@@ -134,7 +134,8 @@ public static class ServiceWarnings
                 yield return Warning(
                     "task.container.mounts",
                     $"several replicas write to volume {name}: those on one node share its files, and each node has different "
-                    + $"data; give each replica its own volume with source={name}-{{{{.Task.Slot}}}}, or mark a cache with --label "
+                    + $"data; give each replica its own volume with source={name}-{{{{.Task.Slot}}}}, keep them all on its node with "
+                    + $"--label {SkepLabels.VolumeGroup.Name}={name}, or mark a cache with --label "
                     + $"{SkepLabels.Volumes.Name}={SkepLabels.PerNode}");
             }
             else if (isStable && startsFirst is not null)

@@ -23,8 +23,8 @@ internal static class VolumeProblems
         List<BackupSchedule> schedules = BackupSchedules.WithGaps(view);
         return
         [
-            .. OfFaults(view), .. OfMissingIdentities(view), .. OfLostTasks(view, now), .. OfHolds(view), .. OfBackups(schedules, now),
-            .. StackRestoreProblems.Find(view), .. OfFailedOperations(view, schedules, now),
+            .. OfFaults(view), .. OfMissingIdentities(view), .. OfLostTasks(view, now), .. OfSplits(view), .. OfHolds(view),
+            .. OfBackups(schedules, now), .. StackRestoreProblems.Find(view), .. OfFailedOperations(view, schedules, now),
         ];
     }
 
@@ -91,6 +91,14 @@ internal static class VolumeProblems
         {
             Detail = $"service {name}: {reason.Summary}. {reason.Mend}",
         });
+
+    private static IEnumerable<Problem> OfSplits(IStoreView view) =>
+        from stored in StoredVolumes.Kind.All(view)
+        let split = SplitVolumes.Explain(view, stored.Value)
+        where split is not null
+        let name = stored.Value.Name
+        select new Problem(ProblemKinds.Volume, name, ProblemSeverity.Warning, FaultDelay, () => Text(
+            name, $"Its data is split: {split.Summary}", split.Mend, $"{split.Summary}. {split.Mend}"));
 
     // An operation that stops tasks has its own limit. After one that has blocked a volume, the services that wait have the incidents.
     private static IEnumerable<Problem> OfHolds(IStoreView view) =>

@@ -49,7 +49,7 @@ internal sealed class DataNotes(IStoreView view, Service service)
     /// <summary>The data that a new task would not find.</summary>
     public IEnumerable<Reason> Risks(DateTimeOffset now) =>
         UnkeptVolumes().Concat(HiddenVolumes()).Concat(PossibleWrites(now)).Concat(OtherVolumes()).Concat(UnpinnedBinds())
-            .Concat(SpreadReplicas());
+            .Concat(SpreadReplicas()).Concat(Splits());
 
     /// <summary>Warnings about a node's tasks whose replacements on other nodes would start without their data.</summary>
     public static IEnumerable<string> OfDrain(IStoreView view, string nodeId)
@@ -150,6 +150,10 @@ internal sealed class DataNotes(IStoreView view, Service service)
             };
         }
     }
+
+    private IEnumerable<Reason> Splits() =>
+        VolumeGroups.MountedBy(service.Spec).Select(name => StoredVolumes.Find(view, name)).OfType<StoredVolume>()
+            .Select(volume => SplitVolumes.Explain(view, volume)).OfType<Reason>();
 
     private IEnumerable<Reason> SpreadReplicas()
     {

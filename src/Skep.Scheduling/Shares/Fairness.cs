@@ -39,8 +39,25 @@ public static class Fairness
         roles.Add(other, -victim);
         bool breaksGuarantee = parent is null && roles.IsOwed(other, victim);
         roles.Add(other, victim);
-        return !breaksGuarantee && ((parent is null && IsGuaranteed(roles, role, task))
-            || Level(roles, parent, mine, task) <= Level(roles, parent, theirs, -victim) * Rounding);
+        if (breaksGuarantee)
+        {
+            return false;
+        }
+        if (parent is null && IsGuaranteed(roles, role, task))
+        {
+            return true;
+        }
+        return Level(roles, parent, mine, task) <= Level(roles, parent, theirs, -victim) * Rounding
+            && (theirs is null || HasFairPartWithin(roles, theirs, other));
+    }
+
+    // A share that is behind its siblings would take the lost capacity from them. That lowers their parent's dominant share, which then
+    // preempts the first share in turn.
+    private static bool HasFairPartWithin(RoleLedger roles, string ancestor, string role)
+    {
+        string? child = ancestor == role ? null : ChildToward(ancestor, role);
+        return Level(roles, ancestor, child, default) * Rounding >= FairLevel(roles, ancestor, child)
+            && (child is null || HasFairPartWithin(roles, child, role));
     }
 
     private static bool IsGuaranteed(RoleLedger roles, string role, Quantities task) =>

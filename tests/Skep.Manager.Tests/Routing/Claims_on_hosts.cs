@@ -100,6 +100,27 @@ public sealed class Claims_on_hosts
     }
 
     [Fact]
+    public void Pass_to_a_renamed_service_with_its_volume_even_if_another_step_fails_and_return_with_the_earlier_file()
+    {
+        _c.StartRouter();
+        _c.Succeed(Shop.Of(WithVolume("old")));
+
+        Deployment failed = _c.Deploy(Shop.Of(WithVolume("new"), Shop.Job("other", "crash")), prune: true);
+
+        Assert.Equal(Deployment.Types.State.Failed, failed.State);
+        Assert.Equal(["a.test: shop_new"], _c.Served());
+        Assert.Empty(_c.StatusProblems());
+        Assert.Equal("shop_new", Assert.Single(_c.Explain("a.test").Routes).ServiceName);
+
+        _c.Deploy(Shop.Of(WithVolume("old"), Shop.Job("another", "crash")), prune: true);
+
+        Assert.Equal(["a.test: shop_old"], _c.Served());
+
+        static StackService WithVolume(string name) => Routed(name).With(static spec =>
+            spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Volume, Source = "data", Target = "/data" }));
+    }
+
+    [Fact]
     public void Are_errors_in_a_plan_that_name_only_visible_services()
     {
         _c.Add("secret", "blog", "skep.route=a.test:80");

@@ -40,9 +40,13 @@ internal sealed class ClaimRules(
     /// <summary>The services that have a host, the oldest first.</summary>
     public IEnumerable<Service> HoldersOf(string host) => Valid(host, findHost(host)).Select(static c => c.Service).Distinct();
 
-    /// <summary>The services that have claimed a host and path. The first serves it, and the next takes over when it gives it up.</summary>
+    /// <summary>
+    /// The services that have claimed a host and path. The first serves it, and the next takes over when it gives it up, or when a
+    /// deployment stops it for a successor.
+    /// </summary>
     public IEnumerable<Service> HoldersOf(Claim claim) =>
-        Valid(claim.Host, findHost(claim.Host), c => Claim.Of(claim.Host, c) == claim).Select(static c => c.Service);
+        Valid(claim.Host, findHost(claim.Host), c => Claim.Of(claim.Host, c) == claim).Select(static c => c.Service)
+            .OrderBy(DeclaredRoutes.IsStoppedForSuccessor);
 
     /// <summary>The number of claims on a host.</summary>
     public int CountOf(string host) => Valid(host, findHost(host)).Count();

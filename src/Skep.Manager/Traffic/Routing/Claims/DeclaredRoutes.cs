@@ -23,6 +23,10 @@ internal static class DeclaredRoutes
     /// <summary>The service's stack; empty if it has none.</summary>
     public static string StackOf(Service service) => StackLabels.StackOf(service.Spec?.Annotations) ?? "";
 
+    /// <summary>Whether a deployment has stopped the service, as in a rename. It then only waits for its removal.</summary>
+    public static bool IsStoppedForSuccessor(Service service) =>
+        service.Spec?.Annotations?.Labels.ContainsKey(StackLabels.StoppedFor) == true;
+
     /// <summary>Whether two versions of a service have the same labels in effect.</summary>
     public static bool AreSame(Service? one, Service? other) =>
         Equals(one?.Spec?.Annotations, other?.Spec?.Annotations) && LabelLevel.Of(one?.SpecVersion) == LabelLevel.Of(other?.SpecVersion)

@@ -93,7 +93,7 @@ internal sealed class RouteExplainer(RouteFacts facts, LabelScope scope, Func<st
         && (row.Route.Port == 0 || row.ServingTasks > 0);
 
     private IEnumerable<RouteRow> RowsOf(IEnumerable<Service> services, Func<HttpRoute, bool> isWanted) => services
-        .SelectMany(s => facts.Index.RoutesOf(s.Id).Routes.Select(static r => r.Route).Where(isWanted), RowOf)
+        .SelectMany(s => facts.RoutesOf(s).Routes.Select(static r => r.Route).Where(isWanted), RowOf)
         .OrderBy(static row => row.Route.Host, StringComparer.Ordinal).ThenBy(static row => row.Route.Path, StringComparer.Ordinal);
 
     private RouteRow RowOf(Service service, HttpRoute route) => new()

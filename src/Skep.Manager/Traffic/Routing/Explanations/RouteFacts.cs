@@ -130,12 +130,21 @@ internal sealed class RouteFacts(
     public string? ErrorsOf(Service service) =>
         Outages.GetValueOrDefault(service.Id) is { ErrorPercent: > 0 } outage ? RouteOutages.Describe(outage) : null;
 
+    /// <summary>The routes of a service, without those that have passed to its successor.</summary>
+    public ServiceRoutes RoutesOf(Service service)
+    {
+        ServiceRoutes all = Index.RoutesOf(service.Id);
+        return DeclaredRoutes.IsStoppedForSuccessor(service)
+            ? all with { Routes = [.. all.Routes.Where(declared => Index.HoldsClaim(service.Id, declared.Route))] }
+            : all;
+    }
+
     /// <summary>The routes that can cause findings. Without routers, Traefik's labels are meant for the user's own Traefik.</summary>
     public ServiceRoutes ReportedRoutesOf(Service service)
     {
         if (Routers.Count > 0)
         {
-            return Index.RoutesOf(service.Id);
+            return RoutesOf(service);
         }
         if (!service.Spec.Annotations.Labels.TryGetValue(SkepLabels.Route.Name, out string? own))
         {

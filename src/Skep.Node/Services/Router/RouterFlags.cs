@@ -71,7 +71,8 @@ internal static class RouterFlags
         {
             SocketError.AccessDenied => "run swarmd as root, or choose ports above 1023",
             SocketError.AddressNotAvailable => "choose one of this machine's addresses",
-            _ => "choose another address, or stop the process that uses it",
+            _ => "choose another address, or stop the process that uses it. If the state directory was moved, that is the earlier "
+                + "traffic process: pkill swarmd-traffic",
         };
         return new($"{Describe(flags)}: {error.Message.TrimEnd('.')}; {advice}", error);
     }

@@ -195,7 +195,8 @@ internal sealed class BlobStore(
         _refused = new(digest, time.GetTimestamp());
         return Error(
             StatusCode.ResourceExhausted,
-            $"the manager's disk is too full for blob {digest}: {reason}; free up space, or remove images with swarmctl image rm");
+            $"the manager's disk is too full for blob {digest}: {reason}; free up space, or remove images with swarmctl image rm. "
+            + "Uploads go to the leader, and swarmctl cluster status names the full disks");
     }
 
     private sealed record RefusedBlob(string Digest, long At);

@@ -17,6 +17,7 @@ public sealed class VolumeDirectory
     private const string ExposedDumpName = ".skep-restore";
     private const uint RenameExchange = 2;
     private const long MaxReserveBytes = 1L << 30;
+    private const long MinFreeBytes = 64 << 20;
 
     private static readonly TimeSpan SpaceCheckInterval = TimeSpan.FromMilliseconds(100);
 
@@ -33,6 +34,9 @@ public sealed class VolumeDirectory
     public string Data { get; }
 
     public string Parent => Path.GetDirectoryName(Data)!;
+
+    /// <summary>Whether less than 64 MiB are free, and less than 1 % of the disk.</summary>
+    public bool IsDiskFull => new DriveInfo(Data) is var disk && disk.AvailableFreeSpace < Math.Min(disk.TotalSize / 100, MinFreeBytes);
 
     public string Staging => Path.Combine(Parent, _stagingName);
 

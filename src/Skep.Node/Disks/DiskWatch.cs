@@ -7,8 +7,8 @@ using Skep.V1;
 namespace Skep.Node.Disks;
 
 /// <summary>
-/// Watches the disks of the state directory, of the engine's data root and of its images. It reports one that is nearly full, and frees
-/// the one that has the images by removing those that are unused.
+/// Watches the disks of the state directory, of the engine's data root, and of its images and volumes. It reports one that is nearly full,
+/// and frees the one that has the images by removing those that are unused.
 /// </summary>
 /// <param name="report">Receives the findings after each measurement.</param>
 internal sealed partial class DiskWatch(
@@ -17,6 +17,7 @@ internal sealed partial class DiskWatch(
     private const string State = "state";
     private const string Engine = "engine";
     private const string Images = "images";
+    private const string Volumes = "volumes";
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
@@ -73,7 +74,10 @@ internal sealed partial class DiskWatch(
         (string? dataRoot, string? imageRoot) = (engine.DataRoot, engine.ImageRoot);
         bool areApart = dataRoot is not null && imageRoot is not null && !DiskSpace.AreOnOneFileSystem(dataRoot, imageRoot);
         Disk[] ofImages = areApart ? At(Images, imageRoot, hasImages: true) : [];
-        Disk[] disks = [.. At(State, stateDirectory), .. At(Engine, dataRoot, hasImages: ofImages.Length == 0), .. ofImages];
+        string volumeRoot = Path.Combine(dataRoot ?? "", "volumes");
+        Disk[] ofVolumes = dataRoot is not null && !DiskSpace.AreOnOneFileSystem(dataRoot, volumeRoot) ? At(Volumes, volumeRoot) : [];
+        Disk[] disks =
+            [.. At(State, stateDirectory), .. At(Engine, dataRoot, hasImages: ofImages.Length == 0), .. ofImages, .. ofVolumes];
         foreach (Disk disk in disks)
         {
             bool wasFull = _disks.Any(d => d.Kind == disk.Kind && d.Space.IsNearlyFull);
@@ -107,6 +111,7 @@ internal sealed partial class DiskWatch(
         public string Text => $"{Space} used under {Directory}, " + Kind switch
         {
             Images => $"where containerd keeps the images and the containers' writable layers. {Removal}",
+            Volumes => "where the engine keeps the volumes: free space, enlarge the disk, or move a volume with swarmctl volume move",
             Engine when HasImages => $"the engine's data root. {Removal}",
             Engine => "the engine's data root, which has the volumes and the containers' logs: free space, or enlarge the disk",
             _ => "the state directory. When it is full, the node rejects new tasks and a manager cannot write its log: free space, or "

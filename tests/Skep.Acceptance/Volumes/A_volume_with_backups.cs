@@ -90,6 +90,34 @@ public sealed class A_volume_with_backups : IAsyncLifetime
         Assert.DoesNotMatch($"{Passphrase}|key-of-the-tester", _c[1].Daemon.Log + (await RunAsync("volume schedules --format json")).Ok);
     }
 
+    [Fact]
+    public async Task Keeps_its_task_running_while_a_separate_disk_for_volumes_is_full()
+    {
+        await _c.RemoveAsync("db");
+        string disk = Path.GetDirectoryName(_service.DirectoryOn(_c[1]))!;
+        await _c[1].Machine.RunAsync($"mount -t tmpfs -o size=8m tmpfs {disk}");
+        try
+        {
+            await _c.Skep.OkAsync(
+                "service", "create", "--name", "full", "--image", "busybox", "--mount", "type=volume,source=full,target=/data",
+                "--command", "/bin/sh", "--args", "-c,echo row >/data/table; trap exit TERM; while true; do sleep 0.1; done");
+            SwarmTask task = (await _c.Skep.RunsAsync("full", 1))[0];
+            await _c[1].Machine.RunAsync($"cat /dev/zero >{disk}/ballast || true");
+
+            await FailsAsync("is full, so a stopped task might not start again", "volume backup full -o first --passphrase-file right");
+
+            await _c.UntilPrintsAsync($"used under {disk}, where the engine keeps the volumes", "cluster", "status");
+            await _c[1].Machine.RunAsync($"rm {disk}/ballast");
+            Assert.Equal(task.Id, (await _c.Skep.RunsAsync("full", 1))[0].Id);
+            _ = (await RunAsync("volume backup full -o second --passphrase-file right")).Ok;
+            await _c.RemoveAsync("full");
+        }
+        finally
+        {
+            await _c[1].Machine.RunAsync($"umount --lazy {disk}");
+        }
+    }
+
     private async Task<LanNode> StartAnotherClusterAsync()
     {
         string engine = (await _c.Outside.StartEngineAsync()).Socket;

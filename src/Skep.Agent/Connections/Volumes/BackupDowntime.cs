@@ -30,6 +30,10 @@ internal sealed class BackupDowntime : IDisposable
 
     private List<SwarmTask> Tasks => [.. _worker.Managers.Select(static manager => manager.Current)];
 
+    /// <summary>Whether a task runs with a session's volume or directory.</summary>
+    public static bool HasRunningTask(Worker worker, VolumeSessionRequest session) => worker.Managers.Any(
+        manager => manager.Current is { DesiredState: TaskState.Running, Status.State: TaskState.Running } task && Uses(task, session));
+
     /// <summary>Starts the successors that still wait, if their predecessors were told to stop.</summary>
     public void End()
     {

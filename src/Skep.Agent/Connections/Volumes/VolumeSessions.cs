@@ -55,6 +55,10 @@ internal sealed partial class VolumeSessions(
             {
                 return await steps.RunAsync(step, input, output, ct);
             }
+            if (BackupDowntime.HasRunningTask(worker, request))
+            {
+                await steps.CheckSpaceForRestartAsync(ct);
+            }
             downtime ??= new(
                 worker, request, step.MaxDowntime.ToTimeSpan(), volume => HasOtherOperation(volume, request.OperationId), time);
             return new();

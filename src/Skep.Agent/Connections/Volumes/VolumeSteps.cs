@@ -48,6 +48,18 @@ internal sealed class VolumeSteps(
         _ => RepositorySteps.RunAsync(RepositoryOf(step), step, ct),
     };
 
+    /// <summary>A database can serve from files that it has allocated, and still fail to start, because it creates others then.</summary>
+    /// <exception cref="IOException">The disk of the data is full.</exception>
+    public async Task CheckSpaceForRestartAsync(CancellationToken ct)
+    {
+        VolumeDirectory volume = await ExistingAsync(ct);
+        if (volume.IsDiskFull)
+        {
+            string remedy = _directory is null ? $"free some space, or run swarmctl volume move {session.Volume} NODE" : "free some space";
+            throw new IOException($"the disk of {volume.Data} is full, so a stopped task might not start again; {remedy}");
+        }
+    }
+
     public void DeleteStaging() => _staged?.DeleteStaging();
 
     private static async Task<VolumeStepResult> WithoutResult(Task step)

@@ -58,9 +58,9 @@ public abstract class StackWithBackups : CheckedCluster
 
     protected VolumeOperation RestoreStack() => RequestRestore().Operation;
 
-    protected RestoreStackResponse RequestRestore()
+    protected RestoreStackResponse RequestRestore(string nodeId = "")
     {
-        var request = new RestoreStackRequest { From = new() { Stack = Shop.Name }, Replace = true };
+        var request = new RestoreStackRequest { From = new() { Stack = Shop.Name }, Replace = true, NodeId = nodeId };
         PreparedRestore prepared = Await(Backups.PrepareRestore(request, StackCluster.Call));
         RestoreStackResponse response = Await(Backups.Restore(prepared.Request, StackCluster.Call));
         Assert.Empty(response.Plan.AllErrors());
@@ -71,8 +71,12 @@ public abstract class StackWithBackups : CheckedCluster
     private protected abstract IVolumeSession Intercept(IVolumeSession session, VolumeSessionRequest request);
 
     private protected override Task<IVolumeSession> OpenAsync(string node, VolumeSessionRequest request, CancellationToken ct) =>
-        OwnThread.RunAsync(() => Intercept(
-            new SessionOnThread(OwnThread, Offsite.Open(request.OperationId.Length > 0 ? Disks.Open(node, request) : null)), request));
+        OwnThread.RunAsync(() =>
+        {
+            var onDisk = new VolumeSessionRequest(request) { Volume = request.Directory.Length > 0 ? request.Directory : request.Volume };
+            IVolumeSession session = Offsite.Open(request.OperationId.Length > 0 ? Disks.Open(node, onDisk) : null);
+            return Intercept(new SessionOnThread(OwnThread, session), request);
+        });
 
     private void StartBackups()
     {

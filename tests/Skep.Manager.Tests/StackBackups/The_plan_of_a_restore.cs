@@ -1,5 +1,10 @@
+using Docker.Swarmkit.V1;
+using Skep.Manager.Tests.Stacks;
 using Skep.Manager.Tests.Volumes;
 using Skep.Manager.VolumeOperations;
+using Skep.Manager.Volumes;
+using Skep.Specs.Labels;
+using Skep.Specs.Stacks;
 using Skep.V1;
 
 namespace Skep.Manager.Tests.StackBackups;
@@ -29,11 +34,58 @@ public sealed class The_plan_of_a_restore : StackWithBackups
             Assert.Single(PlanWarnings(), static text => text.Contains("in use now", StringComparison.Ordinal)));
     });
 
+    [Theory]
+    [InlineData("", "n1")]
+    [InlineData("n3", "n3")]
+    public Task Gives_a_directory_that_the_stack_no_longer_binds_a_node_where_its_service_can_run(string requested, string expected) =>
+        TestThread.StartAsync(() =>
+        {
+            StackService db = StormStack.WithVolume("db", "db:1", replicas: 1);
+            StackService uploads = new StormStack().WithBind.With(static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n1");
+            StackSpec stack = Shop.Of(OnFirstNode(db.Clone()), OnFirstNode(uploads));
+            Disks.Data[("n1", StormStack.Directory)] = 1;
+            stack.Directories.Add(new ProjectDirectory
+            {
+                Volume = "shop_files",
+                Name = "./files",
+                Kind = ProjectDirectory.Types.Kind.Bind,
+                Path = StormStack.Directory,
+                NodeId = "n1",
+            });
+            Succeed(stack);
+            stack.Services[0] = db;
+            Succeed(stack);
+            Assert.Empty(Finish(BackUpStack()));
+            Succeed(Shop.Of(db));
+            Assert.Empty(Finish(Move("n2")));
+
+            RestoreStackResponse restore = RequestRestore(requested);
+
+            Assert.Equal(["n2", expected], restore.Volumes.Select(static volume => volume.NodeId));
+            Assert.Empty(Finish(restore.Operation));
+        });
+
     protected override void Write()
     {
     }
 
     private protected override IVolumeSession Intercept(IVolumeSession session, VolumeSessionRequest request) => session;
+
+    private protected override BindSearch FindDirectories(List<Node> nodes, IEnumerable<string> paths)
+    {
+        List<BindSource> sources =
+            [.. paths.Select(static path => new BindSource { Path = path, Kind = BindSource.Types.Kind.Directory, HasData = true })];
+        return new([.. nodes.Select(node => new BindHolder(node, sources))], [], Unchecked: []);
+    }
+
+    private static StackService OnFirstNode(StackService service) => service.With(static spec => StackNodes.Constrain(spec, "n1"));
+
+    private void Succeed(StackSpec stack)
+    {
+        Assert.Empty(StartDeployment(stack, prune: true).Plan.AllErrors());
+        RunUntil(() => Deployment.State == Deployment.Types.State.Succeeded);
+        Run(2);
+    }
 
     private List<string> PlanWarnings() => [.. RequestRestore().Plan.Warnings.Select(static warning => warning.Message)];
 

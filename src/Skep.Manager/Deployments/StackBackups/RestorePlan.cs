@@ -77,7 +77,7 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
 
         // Volumes that were on one node belong together, and one that stays decides for the others.
         List<(BackedUpVolume From, string Name, string? NodeId)> volumes =
-            [.. stack.Manifest.Volumes.Select(from => (from, stack.NameOf(from), store.Read(view => LiveNodeOf(view, from))))];
+            [.. stack.Manifest.Volumes.Select(from => (from, stack.NameOf(from), store.Read(view => LiveNodeOf(view, stack, from))))];
         foreach ((BackedUpVolume from, _, string? nodeId) in volumes.Where(static volume => volume.NodeId is not null))
         {
             _nodes.TryAdd(from.NodeName, nodeId!);
@@ -101,7 +101,7 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
             {
                 throw Refusal.Precondition($"volume {name} exists: add --replace, which keeps its data under another name");
             }
-            string nodeId = present ?? NodeFor(from.NodeName, store, planned);
+            string nodeId = present ?? NodeFor(from, store, planned);
             string nodeName = request.Deploy.AnyLabel.Count > 0 ? "" : store.Read(view => VolumeChecks.NameOf(view, nodeId));
             Volumes.Add(new()
             {
@@ -149,13 +149,24 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
     public static Node? NodeNamed(IStoreView view, string name) =>
         view.List<Node>().FirstOrDefault(node => NodeNames.Of(node) == name && VolumeChecks.WhyNotTarget(view, node, []) is null);
 
+    /// <summary>The nodes that had a directory of the project at the backup, and will not get it back.</summary>
+    /// <param name="requested">The ID of the node that the user has chosen, or empty.</param>
+    public static HashSet<string> NodesLeftByDirectories(IStoreView view, RestoredStack stack, string requested) =>
+    [
+        .. from directory in stack.Manifest.Volumes.Where(stack.IsDirectory)
+           let target = LiveNodeOf(view, stack, directory) ?? requested
+           from project in directory.Projects
+           where target.Length > 0 && target != project.NodeId
+           select project.NodeId,
+    ];
+
     private static IEnumerable<ServiceSpec> WritersOf(BackedUpVolume directory, DeployStackRequest deploy) =>
         deploy.Stack.Services.Select(static service => service.Spec).Where(spec => directory.Services.Contains(spec.Annotations.Name));
 
     private static IEnumerable<string> VolumesOf(ServiceSpec spec) => NamedVolumes.SlotsWithOwnVolumes(spec)
         .SelectMany(slot => LocalVolumes.MountedBy(LocalVolumes.NextTask(new() { Spec = spec }, slot)));
 
-    private string? LiveNodeOf(IStoreView view, BackedUpVolume volume)
+    private static string? LiveNodeOf(IStoreView view, RestoredStack stack, BackedUpVolume volume)
     {
         string? nodeId = stack.IsDirectory(volume)
             ? StackData.ServicesByStack(view)[stack.Name].Where(service => volume.Services.Contains(service.Spec.Annotations.Name))
@@ -264,19 +275,24 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
         }
     }
 
-    private string NodeFor(string formerNode, ClusterStore store, PlannedDeployment planned)
+    // Data that has moved since the backup does not take the rest to a node that their services exclude.
+    private bool MeetsConstraints(Node? node, BackedUpVolume volume) => node is not null && UsersOf([stack.NameOf(volume)]).All(
+        spec => Feasibility.Fits(TaskRequirements.Of(new Service { Spec = spec }), new NodeState(node), FeasibilityFilters.Constraints));
+
+    private IEnumerable<ServiceSpec> UsersOf(HashSet<string> data) => request.Deploy.Stack.Services.Select(static service => service.Spec)
+        .Where(spec => VolumesOf(spec).Concat(HostBinds.PathsOf(spec.Task)).Any(data.Contains));
+
+    private string NodeFor(BackedUpVolume from, ClusterStore store, PlannedDeployment planned)
     {
+        string formerNode = from.NodeName;
         string? given = new[] { planned.Plan.NodeId, request.NodeId }.FirstOrDefault(static id => id.Length > 0);
-        if (given is null && _nodes.GetValueOrDefault(formerNode) is { } known)
+        if (given is null && _nodes.GetValueOrDefault(formerNode) is { } known
+            && MeetsConstraints(store.Read(view => view.Get<Node>(known)), from))
         {
             return known;
         }
         HashSet<string> together = [.. stack.Manifest.Volumes.Where(volume => volume.NodeName == formerNode).Select(stack.NameOf)];
-        List<ServiceSpec> users =
-        [
-            .. request.Deploy.Stack.Services.Select(static service => service.Spec)
-                .Where(spec => VolumesOf(spec).Concat(HostBinds.PathsOf(spec.Task)).Any(together.Contains)),
-        ];
+        List<ServiceSpec> users = [.. UsersOf(together)];
         if (given is not null)
         {
             var unfit = new SpecProblem { Message = $"the chosen node cannot run the services of {UserText.List(together)} at present" };

@@ -72,10 +72,12 @@ public abstract class CheckedCluster : OperationCluster
 
     protected DeployStackResponse StartDeployment(StackService service, bool prune = false) => StartDeployment([service], prune);
 
-    protected DeployStackResponse StartDeployment(StackService[] services, bool prune = false)
+    protected DeployStackResponse StartDeployment(StackService[] services, bool prune = false) => StartDeployment(Shop.Of(services), prune);
+
+    protected DeployStackResponse StartDeployment(StackSpec stack, bool prune)
     {
         _fleet.Set(Cluster.Store.Read(SchedulerCore.From).Fleet);
-        return Stacks.Deploy(new() { Stack = Shop.Of(services), Prune = prune }, StackCluster.Call).GetAwaiter().GetResult();
+        return Stacks.Deploy(new() { Stack = stack, Prune = prune }, StackCluster.Call).GetAwaiter().GetResult();
     }
 
     protected Deployment Deployment =>
@@ -194,6 +196,7 @@ public abstract class CheckedCluster : OperationCluster
         Stacks = new(Cluster.Store, _fleet, _why, Cluster.Time, NullLogger.Instance)
         {
             PullImage = static (_, request, _, _) => Task.FromResult(request.Image == "missing" ? "not found" : null),
+            SearchDirectories = (nodes, paths, _) => Task.FromResult(FindDirectories(nodes, paths)),
             RefreshVolumes = (nodes, _) =>
             {
                 nodes.FindAll(node => AgentsCheck && !SilentNodes.Contains(node.Id)).ForEach(node => Report(node.Id));

@@ -158,7 +158,7 @@ public sealed class A_push : IDisposable
     }
 
     [Fact]
-    public async Task To_a_full_disk_leaves_the_reserve_and_is_reported_until_it_succeeds()
+    public async Task To_a_full_disk_leaves_the_reserve_and_is_reported_until_it_would_fit()
     {
         var large = TestImage.Of([TestBlob.Noise(600_000)]);
         _cluster.Leader.CapacityBytes = 500_000;
@@ -170,6 +170,7 @@ public sealed class A_push : IDisposable
         Assert.StartsWith("the disk of m1 is too full", Assert.Single(await _cluster.ProblemsAsync()), StringComparison.Ordinal);
         Assert.Contains(_cluster.Log, static line => line.StartsWith("The disk is too full", StringComparison.Ordinal));
         _cluster.Leader.CapacityBytes = 700_000;
+        Assert.Empty(await _cluster.ProblemsAsync());
         await _cluster.PushAsync(large);
         Assert.Empty(await _cluster.ProblemsAsync());
     }

@@ -33,8 +33,9 @@ internal sealed class BlobStore(
 
     public BlobDirectory Files => files;
 
-    /// <summary>Whether a blob was refused recently for lack of space, and has not been stored since.</summary>
-    public bool IsDiskFull => _refused is { } refused && time.GetElapsedTime(refused.At) < FullDiskMemory;
+    /// <summary>Whether a blob was refused recently for lack of space, has not been stored since, and would not fit now.</summary>
+    public bool IsDiskFull => _refused is { } refused && time.GetElapsedTime(refused.At) < FullDiskMemory
+        && !(refused.SizeBytes is { } size && HasSpaceFor(size, out _));
 
     public static (long SizeBytes, long AvailableBytes) MeasureDisk(string directory)
     {
@@ -59,7 +60,7 @@ internal sealed class BlobStore(
     {
         using var stall = new CancellationTokenSource(ImageLimits.StallTimeout, time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct, stall.Token);
-        (string? temporary, BlobFile? file, int progressBytes) = (null, null, 0);
+        (string? temporary, BlobFile? file, int progressBytes, long sizeBytes) = (null, null, 0, 0);
         try
         {
             await foreach (BlobChunk chunk in chunks(ending.Token))
@@ -87,7 +88,8 @@ internal sealed class BlobStore(
         }
         catch (IOException e) when (e is DiskException { IsFull: true } or { HResult: ENOSPC or EDQUOT })
         {
-            throw Full(digest, e.Message);
+            // A quota may be the cause, which the disk's free space does not show.
+            throw Full(digest, sizeBytes: null, e.Message);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -102,11 +104,10 @@ internal sealed class BlobStore(
         {
             CheckLimits(digest, chunk);
             temporary ??= files.NewTemporaryPath();
-            (long diskBytes, long availableBytes) = measure(files.Root);
-            long reserve = ImageLimits.ReserveOf(diskBytes);
-            if (availableBytes - chunk.Data.Length < reserve)
+            sizeBytes = Math.Max(sizeBytes, chunk.SizeBytes);
+            if (!HasSpaceFor(chunk.Data.Length, out long reserve))
             {
-                throw Full(digest, $"images must leave {ByteSizes.Format(reserve)} free in {files.Root}");
+                throw Full(digest, sizeBytes, $"images must leave {ByteSizes.Format(reserve)} free in {files.Root}");
             }
             (file ??= BlobFile.Create(temporary, digest, chunk.SizeBytes)).Write(chunk.Data.Span);
         }
@@ -186,18 +187,25 @@ internal sealed class BlobStore(
         }
     }
 
-    private RpcException Full(string digest, string reason)
+    private bool HasSpaceFor(long sizeBytes, out long reserve)
+    {
+        (long diskBytes, long availableBytes) = measure(files.Root);
+        reserve = ImageLimits.ReserveOf(diskBytes);
+        return availableBytes - sizeBytes >= reserve;
+    }
+
+    private RpcException Full(string digest, long? sizeBytes, string reason)
     {
         if (!IsDiskFull)
         {
             ImageLog.DiskFull(logger, digest, reason);
         }
-        _refused = new(digest, time.GetTimestamp());
+        _refused = new(digest, sizeBytes, time.GetTimestamp());
         return Error(
             StatusCode.ResourceExhausted,
             $"the manager's disk is too full for blob {digest}: {reason}; free up space, or remove images with swarmctl image rm. "
             + "Uploads go to the leader, and swarmctl cluster status names the full disks");
     }
 
-    private sealed record RefusedBlob(string Digest, long At);
+    private sealed record RefusedBlob(string Digest, long? SizeBytes, long At);
 }

@@ -96,8 +96,9 @@ public sealed class ServiceHealth
             return (HealthState.Paused, null);
         }
 
-        // An unstable service keeps its state between two restarts, but not when the restart policy gives up.
-        if (_snapshot.IsUnstable && FindSlot(SlotState.GivenUp) is null)
+        // An unstable service keeps its state between two restarts, but not when the restart policy gives up, or no task has a node.
+        bool lacksNodes = View.Slots.All(static slot => slot.Condition is SlotState.Unschedulable or SlotState.Lost);
+        if (_snapshot.IsUnstable && FindSlot(SlotState.GivenUp) is null && !lacksNodes)
         {
             return (HealthState.Unstable, null);
         }

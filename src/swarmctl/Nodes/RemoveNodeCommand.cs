@@ -26,7 +26,8 @@ internal static class RemoveNodeCommand
         {
             s.Around.Warn(
                 $"the node had the volumes {UserText.List(volumes)}, and their tasks wait. If the machine joins again: swarmctl volume "
-                + "release VOLUME --to NODE. Otherwise restore a backup: swarmctl volume restore VOLUME --replace --node NODE");
+                + "release VOLUME --to NODE. Otherwise restore a backup: swarmctl volume restore VOLUME --replace --node NODE, "
+                + "or for a stack's backup, swarmctl stack restore STACK --replace");
         }
         return node.Id;
     }

@@ -99,6 +99,21 @@ public sealed class A_service_that_crashes : WatchedCluster
     }
 
     [Fact]
+    public async Task Names_the_loss_of_its_only_node_instead_of_its_earlier_crashes()
+    {
+        Cluster.FateOf = _ => Fate.FailsAfter(10);
+        Deploy(Scale(1) + (spec => spec.Task.Placement = new() { Constraints = { "node.id==n1" } }));
+        RunUntilCrashed(3);
+        Cluster.FateOf = _ => Fate.Runs;
+
+        Cluster.Set("n1", NodeStatus.Types.State.Down);
+        Cluster.Run(10);
+
+        Assert.Equal(State.Waiting, Row.State);
+        Assert.DoesNotContain("crash", $"{Assert.Single((await Explainer.ClusterStatus(new(), null!)).WaitingServices)}");
+    }
+
+    [Fact]
     public void Is_not_unstable_when_many_tasks_die_once()
     {
         Deploy(Scale(6));

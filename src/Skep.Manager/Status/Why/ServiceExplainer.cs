@@ -187,7 +187,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         {
             yield return reason;
         }
-        if (cluster.InstabilityOf(service) is { } series)
+        if (cluster.InstabilityOf(service) is { } series && cluster.HealthOf(service).State != RowState.Waiting)
         {
             yield return ServiceFailures.Explain(series, cluster.Now);
         }

@@ -35,6 +35,17 @@ public sealed class A_repeated_backup_of_replicas : StackWithBackups
     });
 
     [Fact]
+    public Task Covers_the_volumes_of_all_members_from_the_start_of_its_schedule() => TestThread.StartAsync(() =>
+    {
+        DeployMembers();
+
+        StoredBackupSchedule schedule = BackupSchedules.OfStack(Shop.Name, new() { Schedule = "@yearly" }, Cluster.Now, out _);
+        Cluster.Write(tx => BackupSchedules.Put(tx, schedule));
+
+        Assert.Equal(["data-1", "data-2", "data-3"], Assert.Single(Cluster.Store.Read(BackupSchedules.WithCoveredVolumes)).Volumes.Order());
+    });
+
+    [Fact]
     public Task Waits_for_the_member_that_it_has_stopped() => TestThread.StartAsync(() =>
     {
         VolumeOperation backup = BackUpUntil(StepAction.CheckUnused);

@@ -81,7 +81,7 @@ public sealed class VolumeOperationsService : V1.VolumeOperations.VolumeOperatio
         _operator.WriteAsync(tx => BackupSchedules.Remove(tx, request.Volume));
 
     public override Task<BackupScheduleList> ListSchedules(ListBackupSchedulesRequest request, ServerCallContext context) =>
-        Task.FromResult(new BackupScheduleList { Schedules = { _store.Read(BackupSchedules.WithGaps) } });
+        Task.FromResult(new BackupScheduleList { Schedules = { _store.Read(BackupSchedules.WithCoveredVolumes) } });
 
     public override async Task<BackupSnapshotList> ListSnapshots(ListBackupSnapshotsRequest request, ServerCallContext context)
     {

@@ -31,6 +31,21 @@ internal static class BackupSchedules
         return schedules;
     }
 
+    /// <summary>As <see cref="WithGaps"/>. A stack's schedule lists its present volumes too, not only those of its last backup.</summary>
+    public static List<BackupSchedule> WithCoveredVolumes(IStoreView view)
+    {
+        List<BackupSchedule> schedules = WithGaps(view);
+        ILookup<string, Docker.Swarmkit.V1.Service> services = StackData.ServicesByStack(view);
+        foreach (BackupSchedule schedule in schedules)
+        {
+            if (VolumeBackups.StackOf(schedule.Volume) is { } stack)
+            {
+                schedule.Volumes.Add([.. StackData.Of(view, stack, services[stack]).Volumes.Except(schedule.Volumes)]);
+            }
+        }
+        return schedules;
+    }
+
     public static List<BackupSchedule> All(IStoreLists view) =>
         [.. Kind.All(view).Select(static stored => stored.Value.Schedule).OrderBy(static s => s.Volume, StringComparer.Ordinal)];
 

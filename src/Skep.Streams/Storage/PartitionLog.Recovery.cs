@@ -258,7 +258,7 @@ internal sealed partial class PartitionLog
         foreach ((long segment, long position, byte[] data) in _stranded)
         {
             string name = LogSegment.FileName(Id, segment);
-            using IDiskFile file = Disk.OpenIfExists(name) ?? Disk.Create(name, 0);
+            using IDiskFile file = Disk.OpenIfExists(name) ?? CreateInRecovery(name);
             Space.WithReserve(() => file.Write(position, data));
             file.Sync();
             onDisk.Add(segment);
@@ -289,6 +289,14 @@ internal sealed partial class PartitionLog
                 }
             }
         }
+    }
+
+    // A broker must start on a full disk, where even an empty file may not fit.
+    private IDiskFile CreateInRecovery(string name)
+    {
+        IDiskFile created = null!;
+        Space.WithReserve(() => created = Disk.Create(name, 0));
+        return created;
     }
 
     private void LoadPatches(IEnumerable<LogSegment> patches)

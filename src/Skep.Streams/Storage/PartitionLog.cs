@@ -225,7 +225,7 @@ internal sealed partial class PartitionLog
         }
 
         // A file that has gone missing starts empty: its records then count as corrupt, and are repaired in place.
-        IDiskFile created = Disk.Create(name, 0);
+        IDiskFile created = _journal is null ? CreateInRecovery(name) : Disk.Create(name, 0);
         _journal?.NoteNewFile(name);
         return _files[segment] = created;
     }

@@ -32,42 +32,12 @@ public sealed class Disks_that_are_full_or_fail
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Full_ones_survive_a_restart_and_are_freed_by_retention(bool toTheLastByte) => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
-    {
-        ModelPartition partition = cluster.Create([1, 2, 3], ("segment.bytes", "50000"));
-        while (partition.LastError != KafkaError.StorageError)
-        {
-            Assert.InRange(cluster.Scheduler.Now.TotalSeconds, 0, 60);
-            for (int i = 0; i < 30; i++)
-            {
-                partition.Produce();
-            }
+    public void Full_ones_survive_a_restart_and_are_freed_by_retention(bool toTheLastByte) =>
+        SimulatedCluster.ForSeeds(Seeds, 3, cluster => FillRestartAndFree(cluster, toTheLastByte));
 
-            cluster.Scheduler.Run(0.05);
-        }
-
-        cluster.Scheduler.Run(2);
-        foreach (SimulatedBroker broker in cluster.Brokers)
-        {
-            Assert.InRange(broker.Disk.Capacity.FreeBytes, broker.Disk.Capacity.MarginBytes / 2, long.MaxValue);
-            broker.Disk.BallastBytes = toTheLastByte ? broker.Disk.Capacity.FreeBytes : 0;
-            broker.Kill();
-            broker.Start();
-        }
-
-        cluster.Scheduler.Run(3);
-
-        // A batch that was never acknowledged may be committed now, and reading it extends the model.
-        long consumed = partition.ConsumeAll();
-        Assert.Equal(partition.End, consumed);
-        partition.Expires = true;
-        cluster.Managers.Propose(new StreamsCommand
-        {
-            Settings = new ChangeSettings { Topic = Wire.Bytes(partition.Id.Topic), Set = { ["retention.ms"] = "1000" } },
-        });
-        partition.Write(1);
-        cluster.Until("all disks are freed", () => cluster.Brokers.All(static b => b.Disk.UsedBytes < SimulatedDisk.TotalBytes / 2), 40);
-    });
+    [Fact]
+    public void Full_ones_survive_a_restart_that_must_create_a_segment() =>
+        SimulatedCluster.Run(seed: 94584501, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
 
     [Theory]
     [InlineData(1)]
@@ -109,4 +79,41 @@ public sealed class Disks_that_are_full_or_fail
         cluster.Heal();
         partition.CheckAllReplicas();
     });
+
+    private static void FillRestartAndFree(SimulatedCluster cluster, bool toTheLastByte)
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3], ("segment.bytes", "50000"));
+        while (partition.LastError != KafkaError.StorageError)
+        {
+            Assert.InRange(cluster.Scheduler.Now.TotalSeconds, 0, 60);
+            for (int i = 0; i < 30; i++)
+            {
+                partition.Produce();
+            }
+
+            cluster.Scheduler.Run(0.05);
+        }
+
+        cluster.Scheduler.Run(2);
+        foreach (SimulatedBroker broker in cluster.Brokers)
+        {
+            Assert.InRange(broker.Disk.Capacity.FreeBytes, broker.Disk.Capacity.MarginBytes / 2, long.MaxValue);
+            broker.Disk.BallastBytes = toTheLastByte ? broker.Disk.Capacity.FreeBytes : 0;
+            broker.Kill();
+            broker.Start();
+        }
+
+        cluster.Scheduler.Run(3);
+
+        // A batch that was never acknowledged may be committed now, and reading it extends the model.
+        long consumed = partition.ConsumeAll();
+        Assert.Equal(partition.End, consumed);
+        partition.Expires = true;
+        cluster.Managers.Propose(new StreamsCommand
+        {
+            Settings = new ChangeSettings { Topic = Wire.Bytes(partition.Id.Topic), Set = { ["retention.ms"] = "1000" } },
+        });
+        partition.Write(1);
+        cluster.Until("all disks are freed", () => cluster.Brokers.All(static b => b.Disk.UsedBytes < SimulatedDisk.TotalBytes / 2), 40);
+    }
 }

@@ -14,6 +14,11 @@ namespace Skep.Manager.Tests.StackBackups;
 [Collection<WithRealAgents>]
 public sealed class The_plan_of_a_restore : StackWithBackups
 {
+    // The check for two writers on a node would count a reader too.
+    public The_plan_of_a_restore() => OnTick = () => Array.ForEach(Nodes, Report);
+
+    private static StackService DbService => StormStack.WithVolume("db", "db:1", replicas: 1);
+
     [Fact]
     public Task Warns_that_intact_data_goes_back_too() => TestThread.StartAsync(() =>
     {
@@ -35,35 +40,25 @@ public sealed class The_plan_of_a_restore : StackWithBackups
     });
 
     [Theory]
-    [InlineData("", "n1")]
-    [InlineData("n3", "n3")]
-    public Task Gives_a_directory_that_the_stack_no_longer_binds_a_node_where_its_service_can_run(string requested, string expected) =>
-        TestThread.StartAsync(() =>
-        {
-            StackService db = StormStack.WithVolume("db", "db:1", replicas: 1);
-            StackService uploads = new StormStack().WithBind.With(static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n1");
-            StackSpec stack = Shop.Of(OnFirstNode(db.Clone()), OnFirstNode(uploads));
-            Disks.Data[("n1", StormStack.Directory)] = 1;
-            stack.Directories.Add(new ProjectDirectory
-            {
-                Volume = "shop_files",
-                Name = "./files",
-                Kind = ProjectDirectory.Types.Kind.Bind,
-                Path = StormStack.Directory,
-                NodeId = "n1",
-            });
-            Succeed(stack);
-            stack.Services[0] = db;
-            Succeed(stack);
-            Assert.Empty(Finish(BackUpStack()));
-            Succeed(Shop.Of(db));
-            Assert.Empty(Finish(Move("n2")));
+    [InlineData(false, "", "n1")]
+    [InlineData(false, "n3", "n3")]
+    [InlineData(true, "", "n2")]
+    [InlineData(true, "n3", "n2")]
+    public Task Gives_a_directory_that_the_stack_no_longer_binds_a_node_where_its_service_can_run(
+        bool mountsVolumeToo, string requested, string expected) => TestThread.StartAsync(() =>
+    {
+        BackUpWithDirectoryOnFirstNode(mountsVolumeToo);
+        Succeed(Shop.Of(DbService));
+        Assert.Empty(Finish(Move("n2")));
 
-            RestoreStackResponse restore = RequestRestore(requested);
+        RestoreStackResponse restore = RequestRestore(requested);
 
-            Assert.Equal(["n2", expected], restore.Volumes.Select(static volume => volume.NodeId));
-            Assert.Empty(Finish(restore.Operation));
-        });
+        Assert.Equal(["n2", expected], restore.Volumes.Select(static volume => volume.NodeId));
+        Assert.Empty(Finish(restore.Operation));
+        RunUntil(() => Deployment.State == Deployment.Types.State.Succeeded);
+        Assert.Equal([expected], NodesAllowedFor("uploads"));
+        Assert.Equal(["n1"], NodesAllowedFor("gateway"));
+    });
 
     protected override void Write()
     {
@@ -79,6 +74,32 @@ public sealed class The_plan_of_a_restore : StackWithBackups
     }
 
     private static StackService OnFirstNode(StackService service) => service.With(static spec => StackNodes.Constrain(spec, "n1"));
+
+    private IEnumerable<string> NodesAllowedFor(string service) =>
+        StackNodes.ConstraintsOf(Cluster.Store.Read(view => view.ByName<Service>($"shop_{service}"))!.Spec);
+
+    private void BackUpWithDirectoryOnFirstNode(bool mountsVolumeToo)
+    {
+        StackService uploads = new StormStack().WithBind.With(spec =>
+        {
+            spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n1";
+            spec.Task.Container.Mounts.Add(mountsVolumeToo ? [new Mount(DbService.Spec.Task.Container.Mounts[0]) { Readonly = true }] : []);
+        });
+        StackSpec stack = Shop.Of(OnFirstNode(DbService), OnFirstNode(uploads), OnFirstNode(Shop.Service("gateway")));
+        stack.Directories.Add(new ProjectDirectory
+        {
+            Volume = "shop_files",
+            Name = "./files",
+            Kind = ProjectDirectory.Types.Kind.Bind,
+            Path = StormStack.Directory,
+            NodeId = "n1",
+        });
+        Disks.Data[("n1", StormStack.Directory)] = 1;
+        Succeed(stack);
+        stack.Services[0] = mountsVolumeToo ? stack.Services[0] : DbService;
+        Succeed(stack);
+        Assert.Empty(Finish(BackUpStack()));
+    }
 
     private void Succeed(StackSpec stack)
     {

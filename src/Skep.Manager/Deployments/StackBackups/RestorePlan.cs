@@ -77,7 +77,7 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
 
         // Volumes that were on one node belong together, and one that stays decides for the others.
         List<(BackedUpVolume From, string Name, string? NodeId)> volumes =
-            [.. stack.Manifest.Volumes.Select(from => (from, stack.NameOf(from), store.Read(view => LiveNodeOf(view, stack, from))))];
+            [.. stack.Manifest.Volumes.Select(from => (from, stack.NameOf(from), store.Read(view => LiveNodeOf(view, from))))];
         foreach ((BackedUpVolume from, _, string? nodeId) in volumes.Where(static volume => volume.NodeId is not null))
         {
             _nodes.TryAdd(from.NodeName, nodeId!);
@@ -113,6 +113,7 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
                 IsDirectory = isDirectory,
             });
         }
+        CheckDirectories();
         CheckReplicas(planned);
         planned.Plan.Warnings.Add(
             FindMismatches(store).Concat(DescribePresentData(store)).Select(static text => new SpecProblem { Message = text }));
@@ -149,29 +150,19 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
     public static Node? NodeNamed(IStoreView view, string name) =>
         view.List<Node>().FirstOrDefault(node => NodeNames.Of(node) == name && VolumeChecks.WhyNotTarget(view, node, []) is null);
 
-    /// <summary>The nodes that had a directory of the project at the backup, and will not get it back.</summary>
-    /// <param name="requested">The ID of the node that the user has chosen, or empty.</param>
-    public static HashSet<string> NodesLeftByDirectories(IStoreView view, RestoredStack stack, string requested) =>
-    [
-        .. from directory in stack.Manifest.Volumes.Where(stack.IsDirectory)
-           let target = LiveNodeOf(view, stack, directory) ?? requested
-           from project in directory.Projects
-           where target.Length > 0 && target != project.NodeId
-           select project.NodeId,
-    ];
-
     private static IEnumerable<ServiceSpec> WritersOf(BackedUpVolume directory, DeployStackRequest deploy) =>
         deploy.Stack.Services.Select(static service => service.Spec).Where(spec => directory.Services.Contains(spec.Annotations.Name));
 
     private static IEnumerable<string> VolumesOf(ServiceSpec spec) => NamedVolumes.SlotsWithOwnVolumes(spec)
         .SelectMany(slot => LocalVolumes.MountedBy(LocalVolumes.NextTask(new() { Spec = spec }, slot)));
 
-    private static string? LiveNodeOf(IStoreView view, RestoredStack stack, BackedUpVolume volume)
+    private string? LiveNodeOf(IStoreView view, BackedUpVolume volume)
     {
-        string? nodeId = stack.IsDirectory(volume)
-            ? StackData.ServicesByStack(view)[stack.Name].Where(service => volume.Services.Contains(service.Spec.Annotations.Name))
-                .Select(static service => HostBinds.NodeOf(service.Spec)).OfType<string>().FirstOrDefault()
-            : VolumeChecks.FindNode(view, stack.NameOf(volume));
+        if (stack.IsDirectory(volume))
+        {
+            return new RestoredDirectories(view, stack, request.Deploy.Stack).FindLiveNode(volume);
+        }
+        string? nodeId = VolumeChecks.FindNode(view, stack.NameOf(volume));
         return nodeId is not null && !TaskFacts.IsLost(view.Get<Node>(nodeId)) ? nodeId : null;
     }
 
@@ -245,6 +236,21 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
         if (!isOfImage)
         {
             throw Refusal.Denied(OwnedVolumes.ExistsAlready(stack.Name, newOwner: null, volume));
+        }
+    }
+
+    // The deployment would be refused only after the data has been replaced.
+    private void CheckDirectories()
+    {
+        foreach ((BackedUpVolume from, RestoredVolume directory) in Directories)
+        {
+            HashSet<string> needed = [.. WritersOf(from, request.Deploy).SelectMany(VolumeGroups.MountedBy)];
+            if (Volumes.Find(volume => needed.Contains(volume.Name) && volume.NodeId != directory.NodeId) is { } apart)
+            {
+                throw Refusal.Precondition(
+                    $"a service needs the directory {UserText.Short(from.Path)} together with volume {apart.Name}, which is on another "
+                    + $"node now: move it to the directory's node first, with swarmctl volume move {apart.Name} NODE");
+            }
         }
     }
 

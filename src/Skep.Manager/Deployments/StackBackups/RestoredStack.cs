@@ -63,16 +63,16 @@ internal sealed class RestoredStack
     /// <summary>The name of its volume, or the path of its directory.</summary>
     public string NameOf(BackedUpVolume volume) => _drill?.VolumeNameOf(volume) ?? (IsDirectory(volume) ? volume.Path : volume.Name);
 
-    /// <param name="keepsServices">Whether the services that were constrained to a node's ID stay there.</param>
+    /// <param name="isNode">Whether the cluster has a node with an ID, and that is not lost.</param>
     /// <param name="warnings">Gets what the user must know.</param>
-    public DeployStackRequest ToDeployment(Func<string, bool> keepsServices, IList<string> warnings)
+    public DeployStackRequest ToDeployment(Func<string, bool> isNode, IList<string> warnings)
     {
         StackSpec stack = Manifest.Stack.Clone();
         foreach (ServiceSpec spec in stack.Services.Select(static service => service.Spec))
         {
             LimitCreatedPaths(spec, warnings);
             spec.Annotations.Labels.Remove(SkepLabels.BindNode.Name);
-            StackNodes.Unconstrain(spec, nodeId => !keepsServices(nodeId));
+            StackNodes.Unconstrain(spec, nodeId => !isNode(nodeId));
         }
         RenewValues(stack);
         _drill?.Apply(stack);

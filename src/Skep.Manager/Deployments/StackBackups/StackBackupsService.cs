@@ -73,9 +73,12 @@ public sealed class StackBackupsService : Contract.StackBackupsBase
     {
         (BackupSnapshot snapshot, RestoredStack stack) = await ReadBackupAsync(request, context.CancellationToken);
         var prepared = new PreparedRestore { Snapshot = snapshot, Request = new(request) { Snapshot = snapshot.Id } };
-        HashSet<string> left = _store.Read(view => RestorePlan.NodesLeftByDirectories(view, stack, request.NodeId));
-        bool KeepsServices(string nodeId) => !left.Contains(nodeId) && !TaskFacts.IsLost(_store.Read(view => view.Get<Node>(nodeId)));
-        DeployStackRequest deploy = stack.ToDeployment(KeepsServices, prepared.Warnings);
+        DeployStackRequest deploy = _store.Read(view =>
+        {
+            DeployStackRequest restored = stack.ToDeployment(id => !TaskFacts.IsLost(view.Get<Node>(id)), prepared.Warnings);
+            new RestoredDirectories(view, stack, restored.Stack).UnconstrainMoved(request.NodeId);
+            return restored;
+        });
         deploy.NodeId =
             stack.Manifest.NodeName.Length == 0 ? "" : _store.Read(view => NodeOfWholeStack(view, stack.Manifest, request.NodeId));
         deploy.Source = stack.Manifest.SourceReaders.All(new LabelScope(request.From.AnyLabel).Allows) ? deploy.Source : null;

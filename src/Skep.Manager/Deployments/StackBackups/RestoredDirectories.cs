@@ -1,0 +1,63 @@
+using Docker.Swarmkit.V1;
+using Skep.Manager.Orchestration;
+using Skep.Manager.VolumeOperations;
+using Skep.Specs;
+using Skep.Specs.Labels;
+using Skep.Specs.Stacks;
+using Skep.Store;
+using Skep.V1;
+
+namespace Skep.Manager.StackBackups;
+
+/// <summary>Keeps a restored directory and the services that need it on one node, whatever has moved since the backup. Pure.</summary>
+/// <param name="restored">The stack as the restore deploys it.</param>
+internal sealed class RestoredDirectories(IStoreView view, RestoredStack stack, StackSpec restored)
+{
+    /// <summary>The node where the stack binds a directory now, or else that of a volume that it needs; null if none is alive.</summary>
+    public string? FindLiveNode(BackedUpVolume directory)
+    {
+        IEnumerable<string?> ofBinds = StackData.ServicesByStack(view)[stack.Name]
+            .Where(service => directory.Services.Contains(service.Spec.Annotations.Name))
+            .Select(static service => HostBinds.NodeOf(service.Spec));
+        IEnumerable<string?> ofVolumes =
+            ServicesWith(directory).SelectMany(VolumeGroups.MountedBy).Select(volume => VolumeChecks.FindNode(view, volume));
+        return ofBinds.Concat(ofVolumes).FirstOrDefault(nodeId => nodeId is not null && !TaskFacts.IsLost(view.Get<Node>(nodeId)));
+    }
+
+    /// <summary>Removes the constraints that a project's directory gave to services, if it goes to another node now.</summary>
+    /// <param name="requested">The ID of the node that the user has chosen, or empty.</param>
+    public void UnconstrainMoved(string requested)
+    {
+        foreach (BackedUpVolume directory in stack.Manifest.Volumes.Where(stack.IsDirectory))
+        {
+            string target = FindLiveNode(directory) ?? requested;
+            foreach (ServiceSpec spec in target.Length > 0 ? ServicesWith(directory) : [])
+            {
+                StackNodes.Unconstrain(spec, nodeId => nodeId != target && directory.Projects.Any(project => project.NodeId == nodeId));
+            }
+        }
+    }
+
+    private static bool MustShareNode(ServiceSpec one, ServiceSpec other) =>
+        VolumeGroups.MountedBy(one).Intersect(VolumeGroups.MountedBy(other)).Any()
+        || SkepLabels.Requested(one)[SkepLabels.NetworkOf] == other.Annotations.Name
+        || SkepLabels.Requested(other)[SkepLabels.NetworkOf] == one.Annotations.Name;
+
+    private static bool Binds(ServiceSpec spec, BackedUpVolume directory) => directory.Services.Contains(spec.Annotations.Name)
+        || spec.Task?.Container?.Mounts.Any(mount => directory.Projects.Any(project => project.Path == mount.Source)) == true;
+
+    // Those that bind it, and all that must run beside one of them.
+    private List<ServiceSpec> ServicesWith(BackedUpVolume directory)
+    {
+        List<ServiceSpec> rest = [.. restored.Services.Select(static service => service.Spec)];
+        List<ServiceSpec> group = rest.FindAll(spec => Binds(spec, directory));
+        rest.RemoveAll(spec => Binds(spec, directory));
+        for (int i = 0; i < group.Count; i++)
+        {
+            ServiceSpec member = group[i];
+            group.AddRange(rest.FindAll(spec => MustShareNode(member, spec)));
+            rest.RemoveAll(spec => MustShareNode(member, spec));
+        }
+        return group;
+    }
+}

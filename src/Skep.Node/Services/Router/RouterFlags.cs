@@ -71,8 +71,8 @@ internal static class RouterFlags
         {
             SocketError.AccessDenied => "run swarmd as root, or choose ports above 1023",
             SocketError.AddressNotAvailable => "choose one of this machine's addresses",
-            _ => "choose another address, or stop the process that uses it. If the state directory was moved, that is the earlier "
-                + "traffic process: pkill swarmd-traffic",
+            _ => "choose another address, or stop the process that uses it. If you have moved the state directory, that is its "
+                + "traffic process: swarmd stop-traffic -d EARLIER-DIRECTORY",
         };
         return new($"{Describe(flags)}: {error.Message.TrimEnd('.')}; {advice}", error);
     }

@@ -44,7 +44,8 @@ public static class VolumeRecord
         {
             if (other.Services.Remove(service) && other != copy && other is { Services.Count: 0, Released: false })
             {
-                (other.Released, other.Since) = (true, now);
+                // If the service continues with a further replica's copy, the first one has the writes that it lacks.
+                (other.Released, other.Since, other.SplitBy) = (true, now, copy.SplitBy);
             }
         }
         if (changed.Copies.Sum(static c => c.Services.Count) >= MaxServices)

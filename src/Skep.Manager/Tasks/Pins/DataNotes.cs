@@ -151,8 +151,10 @@ internal sealed class DataNotes(IStoreView view, Service service)
         }
     }
 
+    // Only its own, because the caller may not see other services.
     private IEnumerable<Reason> Splits() =>
         VolumeGroups.MountedBy(service.Spec).Select(name => StoredVolumes.Find(view, name)).OfType<StoredVolume>()
+            .Where(volume => volume.Copies.All(copy => copy.SplitBy.Length == 0 || copy.SplitBy == Name))
             .Select(volume => SplitVolumes.Explain(view, volume)).OfType<Reason>();
 
     private IEnumerable<Reason> SpreadReplicas()

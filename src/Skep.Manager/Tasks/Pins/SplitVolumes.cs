@@ -23,14 +23,14 @@ internal static class SplitVolumes
             return null;
         }
         string nodes = UserText.List(others.Select(static copy => copy.NodeName));
-        string delete = $"Copy what you need from there, and then delete each such copy: swarmctl volume rm {volume.Name} --node "
+        string delete = $"Copy what you need from the unused copies, and then delete each: swarmctl volume rm {volume.Name} --node "
             + first.NodeName;
         if (!IsStillSpread(view.ByName<Service>(name), volume.Name))
         {
             return new()
             {
-                Summary = $"volume {volume.Name} on node {pinned.NodeName} lacks what further replicas of {name} have written on {nodes}",
-                Mend = delete,
+                Summary = $"volume {volume.Name} on node {pinned.NodeName} lacks what other replicas of {name} have written on {nodes}",
+                Mend = $"To continue with that data instead: swarmctl volume release {volume.Name} --to {first.NodeName}. {delete}",
             };
         }
         return new()

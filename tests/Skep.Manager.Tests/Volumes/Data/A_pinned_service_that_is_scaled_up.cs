@@ -24,7 +24,7 @@ public sealed class A_pinned_service_that_is_scaled_up : CheckedCluster
 
         ScaleTo(1);
 
-        Assert.StartsWith($"volume data on node n1 lacks what further replicas of db have written on {other}", Assert.Single(Problems));
+        Assert.StartsWith($"volume data on node n1 lacks what other replicas of db have written on {other}", Assert.Single(Problems));
         Assert.EndsWith($"swarmctl volume rm data --node {other}", Assert.Single(Problems));
         await RemoveVolumeAsync(node: other);
         Assert.Empty(Problems);
@@ -41,6 +41,32 @@ public sealed class A_pinned_service_that_is_scaled_up : CheckedCluster
         ScaleTo(1);
 
         Assert.Matches("^volume data on node n2 lacks .* written on n1.*n3", Assert.Single(Problems));
+    }
+
+    [Fact]
+    public async Task Has_none_once_the_user_has_chosen_the_other_copy()
+    {
+        ScaleTo(2);
+        string other = OtherNode;
+        ScaleTo(0);
+        Assert.Contains($"swarmctl volume release data --to {other}", Assert.Single(Problems), StringComparison.Ordinal);
+
+        await ReleaseAsync(to: other);
+
+        Assert.Empty(Problems);
+    }
+
+    [Fact]
+    public void Has_it_for_the_first_copy_if_the_task_that_remains_is_on_another_node()
+    {
+        ScaleTo(2);
+        Cluster.Set("n1", NodeSpec.Types.Availability.Drain);
+        Run(10);
+
+        ScaleTo(1);
+        Cluster.AdoptVolumes();
+
+        Assert.Matches("^volume data on node n[23] lacks what other replicas of db have written on n1", Assert.Single(Problems));
     }
 
     [Fact]

@@ -16,13 +16,18 @@ internal sealed class AssignedConsumer
     private readonly SimulatedClient _client;
     private readonly ConsumerGroupHeartbeatRequest _subscription;
     private HashSet<PartitionId> _owned = [];
+    private HashSet<PartitionId> _assigned = [];
     private TimeSpan _leaseEnd;
     private int? _leaveEpoch;
 
     public AssignedConsumer(SimulatedCluster cluster, ConsumerGroupHeartbeatRequest subscription, double lateShare = 0)
     {
         (_cluster, _subscription, Process) = (cluster, subscription, new SimulatedProcess(cluster.Scheduler, subscription.MemberId));
-        _client = new(cluster, Process, () => 1 + cluster.Random.Next(cluster.Brokers.Length)) { LateShare = lateShare };
+        _client = new(cluster, Process, () => 1 + cluster.Random.Next(cluster.Brokers.Length))
+        {
+            LateShare = lateShare,
+            MayArriveLate = NamesAllItMayOwn,
+        };
         Process.Run(() => Running = RunAsync());
     }
 
@@ -57,6 +62,7 @@ internal sealed class AssignedConsumer
             var assigned =
                 response.Assignment?.TopicPartitions.SelectMany(
                     static t => t.Partitions.Select(i => new PartitionId(t.TopicId, i))).ToHashSet();
+            _assigned = assigned ?? _assigned;
             await Task.Delay(assigned is null ? response.HeartbeatIntervalMs * TimeSpan.FromMilliseconds(1) : Busy(), Process.Time);
             _owned = assigned ?? _owned;
         }
@@ -64,6 +70,11 @@ internal sealed class AssignedConsumer
         _owned = [];
         await SendAsync(_leaveEpoch.Value);
     }
+
+    // Heartbeats have no sequence number. So Kafka too takes a late one that lacks a newer partition as that partition's revocation.
+    private bool NamesAllItMayOwn(IKafkaStructure heartbeat) => !_owned.Union(_assigned).Except(
+        ((ConsumerGroupHeartbeatRequest)heartbeat).TopicPartitions!.SelectMany(
+            static topic => topic.Partitions.Select(index => new PartitionId(topic.TopicId, index)))).Any();
 
     private TimeSpan Busy() => _cluster.Scheduler.Between(1, 500);
 

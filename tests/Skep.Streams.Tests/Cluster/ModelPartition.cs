@@ -210,6 +210,11 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         {
             Assert.True(RecordBatch.TryRead(bytes, out RecordBatch batch) && batch.IsIntact, $"{id} serves a corrupt batch at {offset}");
             (long from, long to) = (offset, batch.Count == 0 ? batch.LastOffset + 1 : batch.BaseOffset);
+            if (to > from && IsLostAfterExpiry(from, to))
+            {
+                Lose(from, to);
+            }
+
             Assert.False(to > from && _known.Keys.Any(known => known >= from && known < to), $"{id} skips a record from {from} to {to}");
 
             Learn(batch, batch.BaseOffset);
@@ -218,6 +223,14 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         }
 
         return offset;
+    }
+
+    // Each replica applies retention by itself, so the last one to do so has the only copy, which may be corrupt.
+    private bool IsLostAfterExpiry(long from, long to)
+    {
+        Replica[] replicas = [.. State.Replicas.Select(broker => cluster[broker].Broker?.Find(id)).OfType<Replica>()];
+        return replicas.Length > 1 && replicas.Where(replica => replica.Start < to).ToList() is [var last]
+            && last.Missing.Any(range => range.State == MissingState.Lost && range.From <= from && range.To >= to);
     }
 
     private void Learn(in RecordBatch batch, long baseOffset)

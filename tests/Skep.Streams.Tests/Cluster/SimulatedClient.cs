@@ -19,6 +19,9 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, SimulatedProcess
     /// <summary>The share of requests that the client gives up on and repeats elsewhere, while the original still arrives.</summary>
     public double LateShare { get; set; }
 
+    /// <summary>Whether such a request still arrives when it is due. If not, it is lost.</summary>
+    public Predicate<IKafkaStructure> MayArriveLate { get; init; } = static _ => true;
+
     /// <summary>Runs the simulation until a request has its response; null if it gets none.</summary>
     public T? Ask<T>(short version, IKafkaStructure request)
         where T : class, IKafkaMessage<T>
@@ -69,7 +72,11 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, SimulatedProcess
         {
             try
             {
-                end?.Send(frame);
+                if (MayArriveLate(request))
+                {
+                    end?.Send(frame);
+                }
+
                 end?.Close();
             }
             catch (IOException)

@@ -40,7 +40,8 @@ internal sealed class CompactionRound(PartitionLog log, long limit, long purgeab
         var filter = new BatchFilter(keys, purgeableBefore);
         for (Offset = _dirtyFrom; Offset < _end;)
         {
-            if (Read(_end) is not { IsEmpty: false } batches)
+            // The end may be another replica's, and within a batch. A read up to there would never return that batch.
+            if (Read(long.MaxValue) is not { IsEmpty: false } batches)
             {
                 yield break;
             }

@@ -12,15 +12,11 @@ namespace Skep.Streams.Tests.Cluster;
 public sealed class Compacted_partitions
 {
     [Fact]
-    public void Keep_the_last_committed_value_of_each_key_in_a_storm() => SimulatedCluster.ForSeeds(10, brokers: 4, cluster =>
-    {
-        var keyed = new KeyedPartition(cluster, [1, 2, 3]);
+    public void Keep_the_last_committed_value_of_each_key_in_a_storm() => SimulatedCluster.ForSeeds(10, brokers: 4, RunStormAndCheck);
 
-        new Storm(cluster) { Clients = keyed.Work }.Run(seconds: 60);
-
-        cluster.Heal();
-        keyed.CheckAllReplicas();
-    });
+    [Fact]
+    public void Are_compacted_further_after_a_repair_has_needed_a_round_that_ends_within_a_batch() =>
+        SimulatedCluster.Run(seed: 94584547, brokers: 4, RunStormAndCheck);
 
     [Fact]
     public void Lose_nothing_to_a_power_loss_at_any_step()
@@ -222,6 +218,16 @@ public sealed class Compacted_partitions
         cluster.Heal();
         keyed.CheckAllReplicas();
     });
+
+    private static void RunStormAndCheck(SimulatedCluster cluster)
+    {
+        var keyed = new KeyedPartition(cluster, [1, 2, 3]);
+
+        new Storm(cluster) { Clients = keyed.Work }.Run(seconds: 60);
+
+        cluster.Heal();
+        keyed.CheckAllReplicas();
+    }
 
     private static void Set(SimulatedCluster cluster, KeyedPartition keyed, string name, string value) => cluster.Managers.Propose(
         new StreamsCommand { Settings = new ChangeSettings { Topic = Wire.Bytes(keyed.Partition.Id.Topic), Set = { [name] = value } } });

@@ -195,6 +195,17 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
         VolumeStepResult activated =
             await session.RunAsync(new VolumeStep { Action = StepAction.Activate, ReplacedVolume = ReplacedSuffix }, ct);
         await _attempt.WarnAsync(activated.Warnings, ct);
+        await _attempt.WriteAsync((tx, _) => AcceptAsLatest(tx, from.Path), ct);
+    }
+
+    // After a restore of the cluster, a task waits while another node may have newer files. The user has chosen these.
+    private void AcceptAsLatest(WriteTransaction tx, string path)
+    {
+        foreach (Docker.Swarmkit.V1.Service service in StackData.ServicesByStack(tx)[plan.Stack.Name]
+            .Where(service => HostBinds.PathsOf(service.Spec.Task).Exists(bound => HostBinds.IsWithin(bound, path))))
+        {
+            ServiceData.Change(tx, service, static found => found.RestoredAt = null);
+        }
     }
 
     // The replicas of a volume are restored together, because each is on its own node.

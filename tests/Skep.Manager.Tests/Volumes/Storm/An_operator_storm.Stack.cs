@@ -18,6 +18,7 @@ public sealed partial class An_operator_storm
 
     [Theory]
     [MemberData(nameof(AllSeeds))]
+    [InlineData(87273909)] // restores the stack to another node after a restore of the cluster
     public Task Loses_no_write_when_the_stack_is_rolled_back_stopped_backed_up_and_restored(int seed) => RunAsync(() =>
     {
         _repository = new(Cluster.Time);

@@ -17,6 +17,7 @@ namespace Skep.Manager.StackBackups;
 internal sealed class VolumeCopies(OperationAttempt attempt, StackRepository repository, StackBackupManifest manifest)
 {
     private readonly List<Copy> _copies = [];
+    private readonly List<string> _downtimeWarnings = [];
 
     /// <summary>The moment of the copies; null if there are none.</summary>
     public DateTimeOffset? StoppedAt { get; private set; }
@@ -41,6 +42,7 @@ internal sealed class VolumeCopies(OperationAttempt attempt, StackRepository rep
         await attempt.PrepareTasksAsync(ct);
         var expectStop = new VolumeStep { Action = StepAction.ExpectStop, MaxDowntime = VolumeChecks.DowntimeOf(null).ToDuration() };
         await Task.WhenAll(_copies.Select(copy => copy.Session.RunAsync(expectStop, ct)));
+        await attempt.WarnAsync(_downtimeWarnings, ct);
         await attempt.WhileStoppedAsync(maxDowntime: null, FinishAsync, ct);
         await attempt.SetStageAsync(VolumeHold.Types.Stage.Locked, ct);
     }
@@ -74,7 +76,7 @@ internal sealed class VolumeCopies(OperationAttempt attempt, StackRepository rep
         }
         if (first.LacksSpace)
         {
-            await attempt.WarnAsync([$"the node has no space for a copy of {subject}, so the tasks are stopped during its upload"], ct);
+            _downtimeWarnings.Add($"the node has no space for a copy of {subject}, so the tasks are stopped during its upload");
         }
         else if (first.SizeBytes == 0 && volume.Path.Length > 0)
         {

@@ -183,7 +183,15 @@ internal sealed partial class PartitionLog
             case JournalKind.Truncate or JournalKind.Restart:
                 Compaction.Truncate(place.Offset);
                 DoubtTransactions(place.Offset);
-                _ = entry.Kind == JournalKind.Restart ? DropAll(place.Offset) : place.Offset <= End.Offset ? TruncateTo(place) : null;
+                if (entry.Kind == JournalKind.Restart)
+                {
+                    DropAll(place.Offset);
+                }
+                else if (place.Offset <= End.Offset)
+                {
+                    TruncateTo(NotBeforeFirstSegment(place));
+                }
+
                 (_isReadOn, _expected, Committed) = (false, (place.Offset, null), Math.Min(Committed, place.Offset));
                 (long, long) end = entry.Kind == JournalKind.Restart ? default : (place.Segment, place.Position);
                 _stranded.RemoveAll(s => (s.Segment, s.Position).CompareTo(end) >= 0);
@@ -333,7 +341,15 @@ internal sealed partial class PartitionLog
         _toVerify.Clear();
     }
 
-    private bool IsDeleted(LogPlace place) => place.Offset < Start && !_segments.Exists(s => s.BaseOffset == place.Segment);
+    private bool IsDeleted(LogPlace place) => place != NotBeforeFirstSegment(place)
+        || (place.Offset < Start && !_segments.Exists(s => s.BaseOffset == place.Segment));
+
+    // The partition list may be newer than an entry, and lack its segment. Later entries then write the first listed segment again.
+    private LogPlace NotBeforeFirstSegment(LogPlace place)
+    {
+        long first = _segments is [var oldest, ..] ? oldest.BaseOffset : End.Segment;
+        return place.Segment < first ? new LogPlace(first, first, 0) : place;
+    }
 
     private void ForgetReplayed(LogPlace end)
     {

@@ -13,15 +13,12 @@ public sealed class Aborted_transactions
     {
         int before = cluster[1].Disk.Files.Content(DataRecovery.PartitionsFile).Length, files = FilesOf(cluster).Length;
 
-        // The seed decides how many transactions abort.
-        for (int round = 0; round < 3 && FilesOf(cluster).Length < files + 5; round++)
-        {
-            keyed.Work(400);
-            Restart(cluster);
-        }
+        keyed.Work(3_000);
+        Restart(cluster);
 
-        Assert.InRange(FilesOf(cluster).Length, files + 5, int.MaxValue);
-        Assert.InRange(cluster[1].Disk.Files.Content(DataRecovery.PartitionsFile).Length, 0, before + (12 * FilesOf(cluster).Length) + 100);
+        // The list also has producers and open transactions, which vary by some hundred bytes. Those of 30 files would take over 2,000.
+        Assert.InRange(FilesOf(cluster).Length, files + 30, int.MaxValue);
+        Assert.InRange(cluster[1].Disk.Files.Content(DataRecovery.PartitionsFile).Length, 0, before + (12 * FilesOf(cluster).Length) + 800);
         AssertHidden(keyed);
     });
 

@@ -36,9 +36,12 @@ public static class Fairness
             return false;
         }
         (string? parent, string? mine, string? theirs) = Part(role, other);
-        roles.Add(other, -victim);
-        bool breaksGuarantee = parent is null && roles.IsOwed(other, victim);
-        roles.Add(other, victim);
+
+        // Within one top-level share, the new task makes up for a part of the victim.
+        Quantities loss = parent is null ? victim : (victim - task).NotBelowZero();
+        roles.Add(other, -loss);
+        bool breaksGuarantee = roles.IsOwed(other, loss);
+        roles.Add(other, loss);
         if (breaksGuarantee)
         {
             return false;

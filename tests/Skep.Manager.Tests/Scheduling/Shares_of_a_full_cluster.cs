@@ -153,11 +153,11 @@ public sealed class Shares_of_a_full_cluster
     [Slow]
     public void Settle_and_do_not_oscillate()
     {
-        const int CycleThroughChildren = 78776722;
+        int[] cyclesThroughChildren = [78776722, 32468806];
         string[] shares = ["a", "b", "c", "c/x", "c/y"];
         int stopped = 0;
         int seeds = Seeds.For(60, 200, 4000);
-        foreach (int seed in Seeds.Take(seeds, from: 1).Prepend(CycleThroughChildren))
+        foreach (int seed in cyclesThroughChildren.Concat(Seeds.Take(seeds, from: 1)))
         {
             var c = new ContendedCluster(1 + (seed % 4), seed);
             Random random = c.Manager.Random;

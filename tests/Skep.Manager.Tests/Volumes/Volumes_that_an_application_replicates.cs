@@ -146,6 +146,18 @@ public sealed class Volumes_that_an_application_replicates : VolumeCluster
     }
 
     [Fact]
+    public async Task Are_not_to_be_restored_at_once_while_an_unhealthy_member_may_have_later_writes()
+    {
+        Cluster.Set(_nodes[0], NodeStatus.Types.State.Down);
+        Array.ForEach(_nodes[1..], node => Cluster.Set(node, NodeStatus.Types.State.Unknown));
+
+        Reason reason = await WhyAsync();
+
+        Assert.StartsWith("Another member may have later writes than any backup", reason.Mend);
+        Assert.DoesNotContain("No backup is needed", $"{reason}");
+    }
+
+    [Fact]
     public async Task Of_a_removed_node_name_the_backup_that_delays_their_replacement()
     {
         var hold = new VolumeHold { OperationId = "1", Description = "backup of stack shop" };

@@ -60,7 +60,7 @@ internal static class Redundancy
         }
     }
 
-    /// <summary>Replaces the advice to restore the volume of a member whose node is down or removed, while others are healthy.</summary>
+    /// <summary>Corrects the advice to restore the volume of a member whose node is down or removed, while others have data.</summary>
     public static void CorrectAdvice(TaskExplanation explanation, SwarmTask task, WhySnapshot cluster)
     {
         if (!SkepLabels.Of(task).HasReplicatedVolumes)
@@ -70,18 +70,27 @@ internal static class Redundancy
         SwarmTask[] members = cluster.TasksOf(task.ServiceId);
         Node? down = FindDownNode(members.Where(member => member.Slot == task.Slot), cluster);
         string? advice = down is null ? AdviceAfterRemoval(task, cluster) : AdviceFor(down, cluster);
-        if (advice is null || !members.Any(member => member.IsHealthy(cluster.NodeOf(member))))
+        SwarmTask[] others = Array.FindAll(members, member => member.Slot != task.Slot && member.IsWanted() && HasLiveNode(member));
+        if (advice is null || others.Length == 0)
         {
             return;
         }
+
+        // A node that has not registered since a restore may have lost its member long ago.
+        bool hasHealthy = others.Any(member => member.IsHealthy(cluster.NodeOf(member))
+            && cluster.NodeOf(member)?.Status?.State == NodeStatus.Types.State.Ready);
+        string beforeRestore = "Another member may have later writes than any backup, so first see what it waits for: "
+            + $"swarmctl service logs {TaskExplainer.NameOf(task)}.";
         foreach (Reason reason in explanation.Reasons.Where(static r => r.Kind is Reason.Types.Kind.NoNode or Reason.Types.Kind.NodeDown))
         {
-            reason.Mend = advice;
+            reason.Mend = hasHealthy ? advice : $"{beforeRestore} {reason.Mend}";
             foreach (FilterExplanation filter in reason.Filters)
             {
                 filter.Mend = reason.Mend;
             }
         }
+
+        bool HasLiveNode(SwarmTask member) => member.NodeId.Length > 0 && !TaskFacts.IsUnreachable(cluster.NodeOf(member));
     }
 
     // The service's own text may be about earlier crashes of another member.

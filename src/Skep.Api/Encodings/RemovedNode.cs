@@ -15,5 +15,6 @@ public static class RemovedNode
     public static bool IsRefusal(string message) => message.Contains(Words, StringComparison.Ordinal);
 
     /// <summary>Adds the remedy to a manager's refusal of a removed node; other messages stay unchanged.</summary>
-    public static string WithRemedy(string message) => IsRefusal(message) ? $"{message}; {Remedy}" : message;
+    public static string WithRemedy(string message) =>
+        IsRefusal(message) && !message.Contains(Remedy, StringComparison.Ordinal) ? $"{message}; {Remedy}" : message;
 }

@@ -89,7 +89,9 @@ public sealed class ManagersService(
             .ThenBy(static m => m.Hostname, StringComparer.Ordinal).ThenBy(static m => m.RaftId)];
         status.Members.Clear();
         status.Members.AddRange(inOrder);
-        foreach (Node node in nodes.OrderBy(static n => n.Description?.Hostname, StringComparer.Ordinal))
+
+        // Without a leader, the store may be older than the list of members.
+        foreach (Node node in (status.MayBeStale ? [] : nodes).OrderBy(static n => n.Description?.Hostname, StringComparer.Ordinal))
         {
             if (awaited.WhyNot(node) is { } why && members.Find(node.Id) is null)
             {

@@ -29,6 +29,17 @@ public sealed class A_failing_ACME_order : SimulatedLeader
     }
 
     [Fact]
+    public async Task Reports_a_refused_request_for_the_validation()
+    {
+        Authority.Intercept = static (path, _) =>
+            path.EndsWith("/challenge", StringComparison.Ordinal) ? Task.FromResult(Problem(400, "malformed", "not today")) : null;
+        await ShopWithAcmeAsync();
+        await RunAsync(seconds: 1);
+
+        AssertReported("refused", "not today");
+    }
+
+    [Fact]
     public async Task Times_out_if_the_authority_hangs()
     {
         Authority.Intercept = (_, ct) =>

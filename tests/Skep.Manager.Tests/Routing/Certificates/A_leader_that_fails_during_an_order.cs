@@ -23,6 +23,21 @@ public sealed class A_leader_that_fails_during_an_order
         }
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public async Task Does_not_delay_the_certificate_if_its_request_for_the_validation_arrives_late(int validationSeconds)
+    {
+        await using var leader = new SimulatedLeader();
+        leader.Authority.GetsEarlierRequestFirst = true;
+        leader.Authority.Delay = _ => TimeSpan.FromSeconds(validationSeconds);
+        await leader.ShopWithAcmeAsync();
+
+        await leader.RunAsync(seconds: 20);
+
+        AssertIssuedOnce(leader, [SimulatedLeader.Shop], "late request");
+    }
+
     [Fact]
     [Slow]
     public async Task Leaves_one_certificate_per_host_after_many_crashes_outages_and_rejected_nonces()

@@ -41,6 +41,9 @@ internal sealed class ScriptedAuthority(TimeProvider time, Func<string, string, 
     /// <summary>The type of problem with which validations fail.</summary>
     public string? ValidationError { get; set; }
 
+    /// <summary>Whether a previous leader's request for a validation arrives just before the present one's.</summary>
+    public bool GetsEarlierRequestFirst { get; set; }
+
     /// <summary>When it wants certificates renewed. With null, it has no renewal information.</summary>
     public DateTimeOffset? RenewAt { get; set; }
 
@@ -157,7 +160,7 @@ internal sealed class ScriptedAuthority(TimeProvider time, Func<string, string, 
                 order.Error = fetch(order.Host, order.Token) == $"{order.Token}.{thumbprint}" ? ValidationError : "unauthorized";
                 order.ValidatedAt = now + Delay(order.Host);
                 Validations.Add((now, order.Host));
-                return Json(200, new { status = "processing" });
+                return GetsEarlierRequestFirst ? Problem(400, "malformed") : Json(200, new { status = "processing" });
             case "challenge":
                 return Problem(400, "malformed");
             case "finalize" when validation != "valid" || order.Chain is not null:

@@ -144,12 +144,29 @@ internal sealed class OrderAttempt(OrderContext context, AcmeSession session, Si
                 }
                 if (http.IsPending)
                 {
-                    await _client.RequestValidationAsync(account, http, _ct);
+                    await RequestValidationAsync(account, order, http);
                 }
                 _order.Placed.IsValidating = true;
                 break;
         }
         return await PollLaterAsync("validate the host", authorization.RetryAfter, mayAbandon: true);
+    }
+
+    // The previous leader's request may arrive first. Some authorities then refuse this one, without a specific type of problem.
+    private async Task RequestValidationAsync(AcmeAccount account, AcmeOrder order, HttpChallenge challenge)
+    {
+        try
+        {
+            await _client.RequestValidationAsync(account, challenge, _ct);
+        }
+        catch (AcmeException e) when (e.Problem?.Type == "malformed")
+        {
+            AcmeAuthorization current = await _client.GetAuthorizationAsync(account, order.Authorization!, _ct);
+            if (current.Challenge is { IsPending: true })
+            {
+                throw;
+            }
+        }
     }
 
     private async Task<AcmeProblem?> ErrorOfAsync(AcmeAccount account, AcmeOrder order) =>

@@ -7,6 +7,15 @@ namespace Skep.Api.Tests;
 public sealed class EncodingsTests
 {
     [Fact]
+    public void The_refusal_of_a_removed_node_gets_its_remedy_once()
+    {
+        string refusal = RemovedNode.Refusal("n1");
+
+        Assert.Equal($"{refusal}; {RemovedNode.Remedy}", RemovedNode.WithRemedy(RemovedNode.WithRemedy(refusal)));
+        Assert.Equal("no leader", RemovedNode.WithRemedy("no leader"));
+    }
+
+    [Fact]
     public void Errors_of_tasks()
     {
         Assert.Equal("task: non-zero exit (3)", TaskErrors.Exit(3));

@@ -83,6 +83,20 @@ public sealed class ManagersStatusTests
     }
 
     [Fact]
+    public async Task Without_a_leader_the_service_calls_no_node_a_future_manager()
+    {
+        using var cluster = new ControlCluster();
+        cluster.Add(new Node { Id = Other, Spec = new() { DesiredRole = NodeRole.Manager } });
+        var service = new ManagersService(
+            cluster.Store, new Fixed(new() { MayBeStale = true }), cluster.Awaited, ControlCluster.ManagerId, cluster.Time);
+        cluster.Awaited.Note(Other, "its port is taken");
+
+        ManagersStatus status = await service.Status(new(), null!);
+
+        Assert.Empty(status.Awaited);
+    }
+
+    [Fact]
     public void A_manager_is_reachable_among_the_nodes_once_it_votes_in_both_groups()
     {
         Assert.Equal(Reachability.Reachable, Shown(answers: true, MemberKind.Voter, MemberKind.Voter));

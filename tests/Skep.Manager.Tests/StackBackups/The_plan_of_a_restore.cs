@@ -60,6 +60,28 @@ public sealed class The_plan_of_a_restore : StackWithBackups
         Assert.Equal(["n1"], NodesAllowedFor("gateway"));
     });
 
+    [Fact]
+    public Task Is_refused_until_the_volumes_of_the_services_that_share_a_directory_are_on_one_node() => TestThread.StartAsync(() =>
+    {
+        StackService[] services = [StormStack.WithVolume("web", "web:1", replicas: 1, "pages"), DbService];
+        Disks.Data[("n1", StormStack.Directory)] = 1;
+        Succeed(Shop.Of([.. services.Select(static service => service.Clone().With(BindOnFirstNode))]));
+        Assert.Empty(Finish(BackUpStack()));
+        Succeed(Shop.Of(services));
+        Assert.Empty(Finish(Move("n2")));
+
+        Assert.EndsWith("swarmctl volume move pages n2", Refused(() => RequestRestore()));
+
+        Assert.Empty(Finish(Request(static (api, call) => api.Move(new() { Volume = "pages", NodeId = "n2" }, call))));
+        Assert.Empty(Finish(RestoreStack()));
+
+        static void BindOnFirstNode(ServiceSpec spec)
+        {
+            spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n1";
+            spec.Task.Container.Mounts.Add(new StormStack().WithBind.Spec.Task.Container.Mounts);
+        }
+    });
+
     protected override void Write()
     {
     }

@@ -247,9 +247,10 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
             HashSet<string> needed = [.. WritersOf(from, request.Deploy).SelectMany(VolumeGroups.MountedBy)];
             if (Volumes.Find(volume => needed.Contains(volume.Name) && volume.NodeId != directory.NodeId) is { } apart)
             {
+                string node = directory.NodeName.Length > 0 ? directory.NodeName : directory.NodeId;
                 throw Refusal.Precondition(
                     $"a service needs the directory {UserText.Short(from.Path)} together with volume {apart.Name}, which is on another "
-                    + $"node now: move it to the directory's node first, with swarmctl volume move {apart.Name} NODE");
+                    + $"node now: move it to the directory's node first, with swarmctl volume move {apart.Name} {node}");
             }
         }
     }

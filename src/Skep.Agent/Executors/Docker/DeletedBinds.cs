@@ -51,7 +51,8 @@ internal sealed partial class DeletedBinds(SwarmTask task)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The process has exited meanwhile, which the engine reports.
+            // Anyone who can read a process's cgroup can read its mounts. So it has just exited, which the engine reports, or the error
+            // is temporary, and the next check repeats this one.
             return [];
         }
     }

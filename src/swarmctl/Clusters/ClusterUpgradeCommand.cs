@@ -53,6 +53,7 @@ internal static class ClusterUpgradeCommand
         string DigestFor(Node node) => UpgradePlan.PackageFor(node, packages).Description.Digest;
         var plan = UpgradePlan.Of(nodes, DigestFor, (int)atATime);
         await TellAsync(s, plan, ct);
+        BrokerRestarts brokers = await BrokerRestarts.BeginAsync(s, plan, ct);
         s.Connection.Retries = true;
         s.Around.ExpectElections();
         long attempt = UpgradePlan.NextAttempt(nodes, s.Now);
@@ -66,6 +67,7 @@ internal static class ClusterUpgradeCommand
         foreach (IReadOnlyList<Node> step in plan.Steps)
         {
             await WaitForManagersAsync(s, ct);
+            await brokers.WaitBeforeAsync(step, ct);
             await EnsurePackagesAsync();
             foreach (Node node in step)
             {

@@ -18,16 +18,17 @@ internal sealed record UpgradePlan(
     IReadOnlyList<Node> Unsupported,
     IReadOnlyList<Node> Down)
 {
-    /// <summary>Managers come first, one at a time, the leader as the last of them. The workers follow in groups.</summary>
+    /// <summary>One at a time: the managers, with the leader last, and then the brokers. The other workers follow in groups.</summary>
     /// <param name="workersAtATime">How many workers are upgraded in parallel.</param>
     public static UpgradePlan Of(IEnumerable<Node> nodes, Func<Node, string> digestFor, int workersAtATime)
     {
         ILookup<Kind, Node> kinds = nodes.OrderBy(ObjectNames.Of, StringComparer.Ordinal).ToLookup(n => KindOf(n, digestFor));
-        List<Node> toDo = [.. kinds[Kind.ToDo]];
+        List<Node> toDo = [.. kinds[Kind.ToDo]], workers = toDo.FindAll(n => !IsManager(n));
         return new UpgradePlan(
             [
                 .. toDo.Where(IsManager).OrderBy(n => n.ManagerStatus?.Leader ?? false).Select(n => (IReadOnlyList<Node>)[n]),
-                .. toDo.Where(n => !IsManager(n)).Chunk(workersAtATime),
+                .. workers.Where(BrokerRestarts.IsBroker).Chunk(1),
+                .. workers.Where(n => !BrokerRestarts.IsBroker(n)).Chunk(workersAtATime),
             ],
             [.. kinds[Kind.Done]],
             [.. kinds[Kind.Foreign]],

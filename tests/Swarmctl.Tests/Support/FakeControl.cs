@@ -34,6 +34,9 @@ public sealed class FakeControl : Control.ControlBase
     /// <summary>What happens after a node was read by its ID.</summary>
     public Action? OnGetNode { get; set; }
 
+    /// <summary>Called with a node that has got its new spec.</summary>
+    public Action<Node>? OnUpdateNode { get; set; }
+
     /// <summary>The next updates meet a version that somebody else has changed.</summary>
     public void AnswerStale(int times) => _staleAnswers = times;
 
@@ -112,7 +115,9 @@ public sealed class FakeControl : Control.ControlBase
     public override Task<UpdateNodeResponse> UpdateNode(UpdateNodeRequest request, ServerCallContext context)
     {
         Task<UpdateNodeResponse> answer = Change(request, new UpdateNodeResponse());
-        Find(Nodes, x => x.Id, "node", request.NodeId).Spec = request.Spec;
+        Node node = Find(Nodes, x => x.Id, "node", request.NodeId);
+        node.Spec = request.Spec;
+        OnUpdateNode?.Invoke(node);
         return answer;
     }
 

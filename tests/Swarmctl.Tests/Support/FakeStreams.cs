@@ -13,8 +13,14 @@ public sealed class FakeStreams : StreamsOverview.StreamsOverviewBase
     /// <summary>null for a manager of an earlier version, which only lists brokers.</summary>
     public StreamsStatus? State { get; set; } = new();
 
-    public override Task<StreamsStatus> Status(StreamsStatusRequest request, ServerCallContext context) =>
-        State is null ? base.Status(request, context) : Task.FromResult(State);
+    /// <summary>Called before each status is returned.</summary>
+    public Action? OnStatus { get; set; }
+
+    public override Task<StreamsStatus> Status(StreamsStatusRequest request, ServerCallContext context)
+    {
+        OnStatus?.Invoke();
+        return State is null ? base.Status(request, context) : Task.FromResult(State);
+    }
 
     public override Task<TopicRows> Topics(OverviewRequest request, ServerCallContext context) =>
         Task.FromResult(new TopicRows { Rows = { AllTopics.Skip((int)request.Offset).Take((int)request.Limit) } });

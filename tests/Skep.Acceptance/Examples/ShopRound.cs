@@ -8,6 +8,9 @@ internal sealed class ShopRound(LanCluster c, ShopCluster shop, Customers custom
 {
     private const string Volume = "shop_data";
 
+    // The exit code of "cluster status --check" while the leader runs 0.3.0.
+    private const int LeaderCannotTell = 3;
+
     // The worker would hide a loss of data by replaying the topic. A row has the time at which it was stored, which reveals that.
     private string[] _rows = [];
 
@@ -99,7 +102,15 @@ internal sealed class ShopRound(LanCluster c, ShopCluster shop, Customers custom
         await c.Skep.ReturnAsync(daemon, 3);
 
         // The next broker may stop only when this one has caught up.
-        await c.UntilAsync("all replicas are in sync", async () => (await c.Skep.CtlAsync("cluster", "status", "--check")).Exit == 0);
+        Said? status = null;
+        await Wait.Until(
+            "the cluster has no problem",
+            async () =>
+            {
+                status = await c.Skep.CtlAsync("cluster", "status", "--check");
+                return status.Exit == 0 || (status.Exit == LeaderCannotTell && Regex.IsMatch(status.Output, "Streams: .*; healthy"));
+            },
+            async () => $"{status?.Output}{await c.Skep.LogsAsync()}");
     }
 
     // Waits until further orders are acknowledged and all acknowledged ones are stored, and returns the rows.

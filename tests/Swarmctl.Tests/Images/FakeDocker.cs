@@ -28,7 +28,7 @@ internal sealed class FakeDocker
             case "$1 $2" in
               "image inspect") /bin/cat inspect.json ;;
               "image save") /bin/cat image.tar ;;
-              *) test ! -e broken ;;
+              *) if [ -e first-error ]; then /bin/cat first-error >&2; /bin/rm first-error; exit 1; fi; test ! -e broken ;;
             esac
             """);
         File.SetUnixFileMode(PathOf("docker"), UnixFileMode.UserRead | UnixFileMode.UserExecute);

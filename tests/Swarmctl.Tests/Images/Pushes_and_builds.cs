@@ -97,6 +97,20 @@ public sealed class Pushes_and_builds : StackTest
     }
 
     [Theory]
+    [InlineData("failed to prepare extraction snapshot \"extract-1\": parent snapshot sha256:59 does not exist", 2, 0)]
+    [InlineData("process \"/bin/sh -c make\" did not complete successfully: exit code: 2", 1, 255)]
+    public async Task Build_again_only_if_the_engine_has_lost_a_snapshot(string error, int builds, int exitCode)
+    {
+        FakeDocker docker = WriteBuild("web: {build: .}");
+        Write("first-error", $"{new string('#', 20_000)}\nERROR: failed to build: failed to solve: {error}\n");
+
+        CommandResult result = await RunAsync("deploy");
+
+        Assert.Equal(exitCode, result.ExitCode);
+        Assert.Equal(builds, docker.Calls.Count(static call => call.StartsWith("build", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("plan", "web: {build: .}", "a plan builds and pushes nothing")]
     [InlineData("deploy", "a: {build: .}\n  b: {build: absent}", "compose.yaml:3: services.b.build.context: ./absent does not exist")]
     [InlineData("deploy --no-build", "web: {build: absent, image: app}", "")]

@@ -45,6 +45,9 @@ internal sealed class BatchScanner(IDiskFile file, long length, long position, l
     /// <summary>Whether to look for valid batches after corrupt bytes.</summary>
     public bool SkipsCorruption { get; init; } = true;
 
+    /// <summary>Whether the file may be the first of its log, which can start within a batch.</summary>
+    public bool MayStartLog { get; init; } = true;
+
     /// <summary>Whether placeholders count as batches.</summary>
     public bool YieldsPlaceholders { get; init; }
 
@@ -124,7 +127,7 @@ internal sealed class BatchScanner(IDiskFile file, long length, long position, l
         bool hasValidOffset = hasSkipped ? following == batch.EndOffset
             : batch.BaseOffset == NextOffset || (batch.BaseOffset > NextOffset
                 ? batch.EndOffset <= following
-                : batch.Position == 0 && (following is null || following == batch.EndOffset));
+                : batch.Position == 0 && (following == batch.EndOffset || (following is null && MayStartLog)));
         if (!hasValidOffset || !HasValidEpoch(batch, hasNext && next.BaseOffset == batch.EndOffset ? next.Epoch : null))
         {
             return false;

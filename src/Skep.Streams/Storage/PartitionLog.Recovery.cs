@@ -386,6 +386,7 @@ internal sealed partial class PartitionLog
         using var scanner = new BatchScanner(file, file.LengthBytes, segment.Length, Math.Max(End.Offset, segment.BaseOffset))
         {
             EndOffset = endOffset,
+            MayStartLog = segment == _segments[0],
 
             // Epochs never fall. One that is above the next batch's is corrupt, unless that one is.
             HasValidEpoch = (batch, next) => batch.Epoch >= LastEpoch && !(next < batch.Epoch && next >= LastEpoch && next >= 0)

@@ -14,6 +14,9 @@ internal sealed class LogsOnADisk
 
     // Cut off, and perhaps not yet so on the disk.
     private readonly List<(long Offset, int Value)>[] _cutOff = [[], []];
+
+    // Cut off, and still in the file until the next append. A salvage cannot tell them from records that the journal has lost.
+    private readonly List<(long Offset, int Value)>[] _inFile = [[], []];
     private readonly long[] _durable = new long[Ids.Length];
     private readonly long[] _start = new long[Ids.Length];
     private readonly int[] _epoch = [1, 1];
@@ -87,6 +90,7 @@ internal sealed class LogsOnADisk
         }
 
         log.Append(batches.ToArray());
+        _inFile[i].Clear();
     }
 
     private void Truncate(int i, PartitionLog log)
@@ -99,6 +103,7 @@ internal sealed class LogsOnADisk
         long offset = _start[i] + _random.NextInt64(log.End.Offset - _start[i]);
         log.Truncate(offset);
         _cutOff[i].AddRange(_written[i].Where(w => w.Offset >= log.End.Offset));
+        _inFile[i].AddRange(_written[i].Where(w => w.Offset >= log.End.Offset));
         _written[i].RemoveAll(w => w.Offset >= log.End.Offset);
         _durable[i] = Math.Min(_durable[i], log.End.Offset);
         _epoch[i]++;
@@ -115,6 +120,7 @@ internal sealed class LogsOnADisk
             Assert.True(log.Start <= _start[i], $"log {i} begins at {log.Start}, and nobody deleted more than {_start[i]}");
             _start[i] = log.Start;
             _written[i].AddRange(_cutOff[i]);
+            _written[i].AddRange(_directory.Corruption == DataCorruption.None ? [] : _inFile[i]);
             _written[i].RemoveAll(w => w.Offset >= log.End.Offset);
             _cutOff[i].Clear();
         }

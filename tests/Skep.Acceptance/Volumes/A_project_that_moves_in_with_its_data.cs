@@ -61,6 +61,7 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
     // The actions of the simulated operator storm, on real engines.
     private async Task StormAsync(Random random, string backup)
     {
+        bool isRestoredSinceMove = false;
         Func<Task>[] actions = [Rename, Move, Drain, Reboot, RestoreCluster, RestartManager];
         foreach (Func<Task> action in random.GetItems(actions, Seeds.For(3, 3, 12)))
         {
@@ -75,15 +76,28 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
             _ = (await StackAsync("deploy", _service, Image, "--prune")).Ok;
         }
 
-        Task Move()
+        async Task Move()
         {
             _home = _engines.Keys.Single(node => node != _home);
-            return _c.OkAsync("volume", "move", Volume, _home);
+            Said move = await _c.CtlAsync("volume", "move", Volume, _home);
+
+            // A restored cluster may not know that the copy there is an old one.
+            if (isRestoredSinceMove && move.Errors.Contains("it already has data", StringComparison.Ordinal))
+            {
+                await _c.OkAsync("volume", "rm", Volume, "--node", _home);
+                move = await _c.CtlAsync("volume", "move", Volume, _home);
+            }
+            _ = move.Ok;
+            isRestoredSinceMove = false;
         }
 
         Task Reboot() => RebootAsync(_home, static () => { });
 
-        Task RestoreCluster() => RestoreClusterAsync(backup);
+        Task RestoreCluster()
+        {
+            isRestoredSinceMove = true;
+            return RestoreClusterAsync(backup);
+        }
 
         async Task Drain()
         {

@@ -64,6 +64,21 @@ public sealed class Trees_from_backups
     }
 
     [Fact]
+    public async Task Each_restore_leaves_a_mark_that_is_later_than_all_restored_znodes()
+    {
+        _t.Do(Create("/skep"));
+        ZnodeTree first = await RestoreAsync(Backup(_t.Tree), TimeSpan.FromHours(1));
+        Stat written = first.Apply(Caller.Own, Create("/app"), first.LastZxid + 1, 0).Stat;
+        Assert.Equal(ErrorCode.Ok, first.Exists("/skep/restored", out Stat firstMark));
+
+        ZnodeTree second = await RestoreAsync(Backup(first), TimeSpan.FromHours(2));
+
+        second.GetData(_t.Me, "/skep/restored", out GetDataResponse mark);
+        Assert.Equal("2027-01-01T02:00:00Z", Encoding.UTF8.GetString(mark.Data!.Value.Span));
+        Assert.InRange(written.Mzxid, firstMark.Mzxid + 1, mark.Stat.Mzxid - 1);
+    }
+
+    [Fact]
     public void A_backup_without_a_tree_gets_a_zxid_from_the_clock_that_JSON_keeps_exact()
     {
         var restored = RestoredCoordination.Read(null, TakenAt, TakenAt.AddYears(200));

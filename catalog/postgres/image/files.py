@@ -9,7 +9,7 @@ import shutil
 import subprocess
 import sys
 
-from settings import CLUSTER_ID, DATA, VOLUME
+from settings import DATA, VOLUME
 
 MARK = VOLUME / "cluster-id"
 USED = VOLUME / "has-had-data"
@@ -76,9 +76,9 @@ def saved_configuration():
     return json.loads(path.read_text()) if path.exists() else None
 
 
-def mark_as_member():
+def mark_as_member(history):
     with MARK.open("w") as file:
-        file.write(CLUSTER_ID)
+        file.write(history)
     sync(MARK)
     sync(VOLUME)
 
@@ -100,21 +100,21 @@ def end_rewind():
     sync(VOLUME)
 
 
-def are_of_other_cluster():
-    return exist() and (not MARK.exists() or MARK.read_text() != CLUSTER_ID)
+def are_of_other_cluster(history):
+    return exist() and (not MARK.exists() or MARK.read_text() != history)
 
 
-def prepare_to_join():
+def prepare_to_join(history):
     """Clears the way for a copy of the primary, unless the files are a part of its history."""
     if not exist():
         remove(DATA)
         end_rewind()
-    elif are_of_other_cluster():
+    elif are_of_other_cluster(history):
         aside = VOLUME / "pgdata-before-restore"
         logging.warning("The cluster was restored without this member. Its files move to %s", aside)
         remove(aside)
         DATA.rename(aside)
-    mark_as_member()
+    mark_as_member(history)
 
 
 def remove(directory):

@@ -22,3 +22,23 @@ def guard():
         return has_succeeded
 
     Rewind.pg_rewind = pg_rewind
+
+
+def count_last_checkpoint():
+    """A former primary that runs as a replica reports the start of its shutdown checkpoint as its position.
+
+    If the new primary has all but that record, Patroni 3.0 would not rewind, and the member could never follow.
+    """
+    from patroni.postgresql.misc import parse_lsn
+    from patroni.postgresql.rewind import Rewind
+
+    original = Rewind._get_local_timeline_lsn
+
+    def _get_local_timeline_lsn(rewind):
+        in_recovery, timeline, lsn = original(rewind)
+        control = rewind._postgresql.controldata()
+        if in_recovery and lsn and control.get("Latest checkpoint's TimeLineID") == str(timeline):
+            lsn = max(lsn, parse_lsn(control["Latest checkpoint location"]) + 1)
+        return in_recovery, timeline, lsn
+
+    Rewind._get_local_timeline_lsn = _get_local_timeline_lsn

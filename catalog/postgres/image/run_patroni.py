@@ -1,6 +1,7 @@
 """Runs patroni or patronictl with this package's changes.
 
-Only this cluster's members can read and write its znodes; Patroni itself sets only x509 ACLs. The others are in rewind and strict_mode.
+Only this cluster's members can read and write its znodes; Patroni itself sets only x509 ACLs. The others are in
+cluster_restore, rewind and strict_mode.
 """
 
 import functools
@@ -9,6 +10,7 @@ import sys
 
 from kazoo.security import make_digest_acl
 
+import cluster_restore
 import rewind
 import settings
 import strict_mode
@@ -26,7 +28,9 @@ def main():
     else:
         from patroni.__main__ import main as program
 
+        cluster_restore.guard()
         rewind.guard()
+        rewind.count_last_checkpoint()
         strict_mode.wait_only_for_members()
         strict_mode.release_when_off()
 

@@ -16,7 +16,7 @@ namespace Skep.Coordination.Serving;
 internal sealed class OwnNodeGuard(
     string? reservedParent, Replica replica, ClientTable clients, RequestPipeline requests, AuditTrail audit, Outbox outbox)
 {
-    private static readonly Acl[] Readable = [new((int)Permissions.Read, new AclId("world", "anyone"))];
+    public static readonly Acl[] Readable = [new((int)Permissions.Read, new AclId("world", "anyone"))];
 
     // The path as encoded in requests, with its length prefix.
     private static readonly byte[] PathInRequests = [0, 0, 0, (byte)Member.OwnPath.Length, .. "/skep"u8];

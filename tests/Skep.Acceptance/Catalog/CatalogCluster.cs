@@ -6,7 +6,7 @@ using Skep.TestEngine;
 
 namespace Skep.Acceptance.Catalog;
 
-/// <summary>Three managers, and a user on a fourth machine who installs packages. Only their base image is a stand-in.</summary>
+/// <summary>Three nodes, and a user on a fourth machine who installs packages. Only their base image is a stand-in.</summary>
 internal sealed class CatalogCluster(LanCluster cluster, string[] client, ITestOutputHelper output)
 {
     /// <summary>The collection of these tests. Each keeps a core busy, so they run one after the other.</summary>
@@ -22,11 +22,11 @@ internal sealed class CatalogCluster(LanCluster cluster, string[] client, ITestO
     /// <summary>The user's working directory.</summary>
     public string Home => Path.Combine(Skep.Directory, "shop");
 
-    public static async Task RunAsync(ITestOutputHelper output, string[] flags, Func<CatalogCluster, Task> test)
+    public static async Task RunAsync(ITestOutputHelper output, string[] flags, Func<CatalogCluster, Task> test, int managers = 3)
     {
         ShopFiles.Need();
         Array.ForEach(Needed, static program => Assert.SkipUnless(File.Exists(program), $"there is no {program}"));
-        await using LanCluster lan = await LanCluster.StartAsync(3, _ => flags, managers: 3);
+        await using LanCluster lan = await LanCluster.StartAsync(3, _ => flags, managers: managers);
         await lan.Outside.StartEngineAsync();
         var cluster = new CatalogCluster(lan, await EngineBuild.ConfigureClientAsync(Path.Combine(lan.Skep.Directory, "docker")), output);
         await ShopFiles.CopyAsync(cluster.Home);

@@ -42,7 +42,7 @@ internal static class VolumeProblems
         }
         select new Problem(ProblemKinds.Backup, schedule.Volume, ProblemSeverity.Warning, TimeSpan.Zero, () => Text(
             schedule.Volume,
-            $"The {what}; last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}",
+            $"The {what}; last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "none since it was scheduled"}",
             schedule.Gap.Length > 0 ? "See the cause in swarmctl cluster status" : "See the cause in swarmctl volume schedules",
             detail));
 
@@ -156,7 +156,7 @@ internal static class VolumeProblems
             return schedule.Gap.Length > 0 ? $"the backup of {VolumeBackups.Subject(schedule.Volume)} {schedule.Gap}" : null;
         }
         return $"the backup of {VolumeBackups.Subject(schedule.Volume)} {problem}. "
-            + $"Last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "never"}. "
+            + $"Last success: {schedule.SucceededAt?.ToDateTimeOffset().ToString("u") ?? "none since it was scheduled"}. "
             + $"To run it: {VolumeBackups.CommandFor(schedule.Volume)}";
     }
 }

@@ -228,7 +228,9 @@ public sealed class Backups_and_restores : OperationCluster
         Skip(TimeSpan.FromDays(2));
         Schedule("@weekly");
 
-        Assert.Matches("failed: node n1 is down.* Last success: never. To run it: swarmctl volume backup data$", Assert.Single(Problems));
+        Assert.Matches(
+            "failed: node n1 is down.* Last success: none since it was scheduled. To run it: swarmctl volume backup data$",
+            Assert.Single(Problems));
 
         Assert.Equal("", Finish(Request(static (api, call) => api.Backup(new() { Volume = "data" }, call))));
         Assert.Empty(Problems);

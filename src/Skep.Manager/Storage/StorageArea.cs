@@ -31,8 +31,8 @@ public sealed class StorageArea
             FindDirectories = NodeVolumes.FindDirectoriesAsync,
         });
 
-        var replicated = new ReplicatedVolumes(store, time, manager.Logger<ReplicatedVolumes>());
-        manager.AddLeaderStep<ReplicatedVolumes>(ReplicatedVolumes.Interval, () => replicated.StepAsync);
+        manager.AddLeaderStep<ReplicatedVolumes>(
+            ReplicatedVolumes.Interval, () => new ReplicatedVolumes(store, time, manager.Logger<ReplicatedVolumes>()).StepAsync);
 
         IVolumeSession OpenHere(VolumeSessionRequest request) => request.Volume switch
         {

@@ -52,9 +52,10 @@ internal static class Redundancy
                     Fix = string.Join(". ", steps.Distinct()),
                 };
             }
+            string effect = healthy == 1 && wanted >= 3 ? " It may not take writes." : "";
             return text with
             {
-                Summary = $"Its data lacks redundancy: {healthy} of {wanted} members are healthy. {text.Summary}",
+                Summary = $"Its data lacks redundancy: {healthy} of {wanted} members are healthy.{effect} {text.Summary}",
                 Fix = down is null ? text.Fix : AdviceFor(down, cluster),
             };
         }
@@ -145,7 +146,7 @@ internal static class Redundancy
         }
         return cluster.HoldOn(lost.Volume) is { OperationId.Length: > 0 } hold
             ? $"{Replaced}, after the {hold.Description}. To end that now: swarmctl volume cancel {lost.Volume}"
-            : $"{Replaced}. If it does not within seconds: swarmctl volume release {lost.Volume}";
+            : $"{Replaced}. If it does not within a minute: swarmctl volume release {lost.Volume}";
     }
 
     private static Node? FindDownNode(IEnumerable<SwarmTask> tasks, WhySnapshot cluster) => tasks

@@ -18,6 +18,11 @@ internal sealed partial class ReplicatedVolumes(ClusterStore store, TimeProvider
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
+    // After a restore of the cluster, a member's health is that of the backup until its node has checked it again and reported.
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(10);
+
+    private Dictionary<string, long> _dueSince = [];
+
     /// <summary>The records of a service's volumes that must change. Pure.</summary>
     public static IEnumerable<StoredVolume> Review(IStoreView view, Service service, Timestamp now)
     {
@@ -50,9 +55,9 @@ internal sealed partial class ReplicatedVolumes(ClusterStore store, TimeProvider
     public async Task StepAsync(CancellationToken ct)
     {
         var now = time.GetUtcNow().ToTimestamp();
-        List<string> due = store.Read(
-            view => view.List<Service>().Where(s => Review(view, s, now).Any()).Select(static s => s.Id).ToList());
-        foreach (string id in due)
+        _dueSince = store.Read(view => view.List<Service>().Where(s => Review(view, s, now).Any())
+            .ToDictionary(static s => s.Id, s => _dueSince.GetValueOrDefault(s.Id, time.GetTimestamp())));
+        foreach (string id in _dueSince.Keys.Where(id => time.GetElapsedTime(_dueSince[id]) >= SettleTime))
         {
             List<StoredVolume> changed = [];
             await store.UpdateAsync(

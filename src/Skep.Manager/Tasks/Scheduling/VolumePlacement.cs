@@ -57,6 +57,11 @@ internal sealed class VolumePlacement
         return near.IsEmpty ? NodeForAllSharers(task, fleet) : near;
     }
 
+    /// <summary>The copies that the members of a task's service are tied to.</summary>
+    public IEnumerable<VolumeOnNode> CopiesOfMembers(SwarmTask task) => ServiceOf(task) is { Spec.Replicated: not null } service
+        ? NamedVolumes.SlotsWithOwnVolumes(service.Spec).SelectMany(slot => TiesOf(LocalVolumes.NextTask(service, slot)).Held)
+        : [];
+
     /// <summary>A task was placed. Tasks later in the round that share its volumes go to the same node.</summary>
     public void Claim(SwarmTask task, Node node)
     {

@@ -51,9 +51,9 @@ public abstract class ReplicatedVolumeCluster : VolumeCluster
         Cluster.Write(tx => tx.Remove<Node>(id));
     }
 
-    private protected async Task RunAsync()
+    private protected async Task RunAsync(int rounds = 10)
     {
-        for (int round = 0; round < 10; round++)
+        for (int round = 0; round < rounds; round++)
         {
             Cluster.Run(6);
             await _releaser.StepAsync(TestContext.Current.CancellationToken);

@@ -34,6 +34,7 @@ public sealed class Replicated_volumes_in_the_status : ReplicatedVolumeCluster
 
         Assert.Equal(severity, problem.Severity);
         Assert.StartsWith($"Its data lacks redundancy: {3 - lost} of 3 members are healthy.", problem.Describe().Summary);
+        Assert.Equal(lost == 2, problem.Describe().Summary.Contains("It may not take writes", StringComparison.Ordinal));
         Assert.Contains("swarmctl node rm --force n", problem.Describe().Fix);
     }
 

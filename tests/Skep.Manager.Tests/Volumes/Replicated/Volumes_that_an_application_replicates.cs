@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Scheduling;
 using Skep.Manager.Orchestration;
 
 namespace Skep.Manager.Tests.Volumes;
@@ -29,6 +30,34 @@ public sealed class Volumes_that_an_application_replicates : ReplicatedVolumeClu
 
         Assert.DoesNotContain(Cluster.Tasks(Db), static task => task.NodeId == "stock-engine");
         Assert.Contains("skep.replicated", $"{await WhyAsync()}");
+    }
+
+    [Fact]
+    public async Task Do_not_take_the_node_of_a_member_that_restarts()
+    {
+        RemoveNode("n4");
+        RemoveNode(MemberNodes[0]);
+        await RunAsync();
+
+        // The scheduler may run before the slot has its next task.
+        Report(slot: 2, TaskErrors.Exit(1), TaskState.Failed);
+        Assert.DoesNotContain(Cluster.Store.Read(SchedulerCore.From).Decide(Cluster.Now), static decision => decision.Node is not null);
+        await RunAsync();
+
+        Assert.Equal([2UL, 3UL], Cluster.Running(Db).Select(static task => task.Slot).Order());
+        Assert.Equal("Add a node: each member needs its own.", (await WhyAsync()).Mend);
+    }
+
+    [Fact]
+    public async Task Are_not_given_up_for_a_member_that_only_seems_healthy_until_its_node_reports()
+    {
+        RemoveNode(MemberNodes[0]);
+        await RunAsync(rounds: 1);
+
+        Array.ForEach([2UL, 3UL], slot => Report(slot, TaskErrors.CheckFailing));
+        await RunAsync();
+
+        Assert.False(IsOnNewNode());
     }
 
     [Fact]

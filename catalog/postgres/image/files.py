@@ -8,14 +8,22 @@ import re
 import shutil
 import subprocess
 import sys
+import typing
 
-from settings import DATA, VOLUME
+from settings import DATA, MEMBERS, VOLUME
 
-MARK = VOLUME / "cluster-id"
+MARK = VOLUME / "membership.json"
 USED = VOLUME / "has-had-data"
 REWINDING = VOLUME / "rewinding"
 WAS_HEALTHY = pathlib.Path("/tmp/was-healthy")  # in this task
 MIN_FREE_BYTES = 32 << 20  # two segments of the write-ahead log
+
+
+class History(typing.NamedTuple):
+    """Each choice of a first primary begins one. Two of them can have different timelines of the same number."""
+
+    began_ms: int
+    cluster_id: str
 
 
 def exist():
@@ -42,17 +50,32 @@ def position():
     if not exist():
         return [0, int(USED.exists())]
     control = dict(re.findall(r"^([^:]+): +(.*)$", output("pg_controldata", DATA), re.MULTILINE))
-    timelines = [int(history.stem, 16) for history in (DATA / "pg_wal").glob("*.history")]
-    timeline = max([int(control["Latest checkpoint's TimeLineID"]), *timelines])
+    checkpoint_timeline = int(control["Latest checkpoint's TimeLineID"])
+    end = max(
+        number(control["Latest checkpoint location"]),
+        number(control["Minimum recovery ending location"]),
+        find_end(checkpoint_timeline, control["Latest checkpoint's REDO location"]))
 
-    # pg_waldump fails at the end of the log, and names the last record.
-    start = control["Latest checkpoint's REDO location"]
+    # A replica's checkpoint can be from before a failover. What it has of the old timeline after the fork is abandoned.
+    newest = max((DATA / "pg_wal").glob("*.history"), default=None)
+    if newest is None or int(newest.stem, 16) <= checkpoint_timeline:
+        return [checkpoint_timeline, end]
+    timeline = int(newest.stem, 16)
+    fork = re.findall(r"^\d+\t(\w+/\w+)", newest.read_text(), re.MULTILINE)[-1]
+    return [timeline, max(min(end, number(fork)), find_end(timeline, fork))]
+
+
+def find_end(timeline, start):
+    """pg_waldump fails at the end of the log, and names the last record. It is 0 if the log lacks the start."""
     dump = subprocess.run(
         ["pg_waldump", "--quiet", f"--path={DATA}/pg_wal", f"--timeline={timeline}", f"--start={start}"],
         capture_output=True, text=True, check=False)
-    locations = [control["Latest checkpoint location"], control["Minimum recovery ending location"]]
-    locations += re.findall(r"error in WAL record at (\w+/\w+)", dump.stderr)
-    return [timeline, max(int(high, 16) << 32 | int(low, 16) for high, low in (lsn.split("/") for lsn in locations))]
+    return max(map(number, re.findall(r"error in WAL record at (\w+/\w+)", dump.stderr)), default=0)
+
+
+def number(lsn):
+    high, low = lsn.split("/")
+    return int(high, 16) << 32 | int(low, 16)
 
 
 def create():
@@ -76,10 +99,26 @@ def saved_configuration():
     return json.loads(path.read_text()) if path.exists() else None
 
 
-def mark_as_member(history):
-    with MARK.open("w") as file:
-        file.write(history)
-    sync(MARK)
+def read_mark():
+    return json.loads(MARK.read_text()) if MARK.exists() else {"history": [0, ""], "members": 0}
+
+
+def history():
+    return History(*read_mark()["history"])
+
+
+def last_member_count():
+    return read_mark()["members"]
+
+
+def mark_as_member(current):
+    mark = {"history": list(current), "members": MEMBERS}
+    if mark == read_mark():
+        return  # the disk may be full
+    draft = MARK.with_suffix(".new")
+    draft.write_text(json.dumps(mark))
+    sync(draft)
+    draft.replace(MARK)
     sync(VOLUME)
 
 
@@ -100,21 +139,17 @@ def end_rewind():
     sync(VOLUME)
 
 
-def are_of_other_cluster(history):
-    return exist() and (not MARK.exists() or MARK.read_text() != history)
-
-
-def prepare_to_join(history):
+def prepare_to_join(current, are_of_current):
     """Clears the way for a copy of the primary, unless the files are a part of its history."""
     if not exist():
         remove(DATA)
         end_rewind()
-    elif are_of_other_cluster(history):
+    elif not are_of_current:
         aside = VOLUME / "pgdata-before-restore"
         logging.warning("The cluster was restored without this member. Its files move to %s", aside)
         remove(aside)
         DATA.rename(aside)
-    mark_as_member(history)
+    mark_as_member(current)
 
 
 def remove(directory):

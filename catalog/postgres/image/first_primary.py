@@ -1,4 +1,4 @@
-"""Chooses the primary of a cluster without current znodes: a new one, a restored one, or one whose coordination service was restored.
+"""Chooses the primary of a new or restored database, or after a restore of Skep's cluster.
 
 Patroni would let the first member win, even an empty one. Here all members must take part, and the one with the latest data wins. Its
 name goes into Patroni's znode "sync", which allows no other member to become the primary.
@@ -13,21 +13,22 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException, NoNodeError
 from kazoo.handlers.threading import KazooTimeoutError
 
+import choice
 import files
 import settings
-from cluster_restore import CLUSTER, has_current_znodes, history, proof_of_choice
 from run_patroni import LOGIN
 
+CLUSTER = f"{settings.NAMESPACE}/{settings.SCOPE}"
 CANDIDATES = f"{settings.NAMESPACE}/candidates"
+PERSISTENT_KEYS = {"config", "failover", "history", "initialize", "status", "sync"}  # of Patroni
 
 
 def wait_until_chosen(report):
-    """Returns the ID of the cluster's history when Patroni may start. It calls report with what it waits for."""
+    """Returns the choice when Patroni may start. It calls report with what it waits for."""
     while True:
         try:
             with connect() as client:
-                take_part(client, report)
-                return history(client)
+                return take_part(client, report)
         except (KazooException, KazooTimeoutError) as error:
             report(f"waiting for the coordination service, which a manager must run with --coordination: {error!r}")
             time.sleep(1)
@@ -45,50 +46,67 @@ def connect():
 
 
 def take_part(client, report):
-    if not has_current_znodes(client):
-        files.mark_as_member(history(client))
+    if choice.read(client) is None:
+        own = {"history": files.history(), "position": files.position(), "members": files.last_member_count()}
         # This fails until the session of an earlier task of this member has expired.
-        client.create(f"{CANDIDATES}/{settings.NAME}", json.dumps(files.position()).encode(), ephemeral=True, makepath=True)
+        client.create(f"{CANDIDATES}/{settings.NAME}", json.dumps(own).encode(), ephemeral=True, makepath=True)
 
-    while not has_current_znodes(client):
-        positions = read_positions(client)
-        if settings.NAME not in positions:
+    while choice.read(client) is None:
+        candidates = read_candidates(client)
+        if settings.NAME not in candidates:
             raise NoNodeError("the session has expired")
-        if len(positions) < settings.MEMBERS:
-            report(describe_wait(positions))
-        elif latest(positions) == settings.NAME:
-            become_first(client)
+        needed = count_needed(client, candidates)
+        if len(candidates) < needed:
+            report(describe_wait(candidates, needed))
+        elif latest(candidates) == settings.NAME:
+            become_first(client, candidates)
         time.sleep(0.5)
 
-    while files.are_of_other_cluster(history(client)) and not client.exists(f"{CLUSTER}/leader"):
-        report("waiting for a primary: this member's files are of another restore than its secret. If the service was rolled back, "
+    made = choice.read(client)
+    while files.exist() and not made.includes_own_files() and not client.exists(f"{CLUSTER}/leader"):
+        report("waiting for a primary: this member's files are of another restore than the others'. If the service was rolled back, "
                "deploy the stack again")
         time.sleep(1)
+    return made
 
 
-def describe_wait(positions):
-    text = f"waiting for all {settings.MEMBERS} members, to find the one with the latest data; {len(positions)} are there"
-    if latest(positions) != settings.NAME or not files.exist():
-        return text
-    return (f"{text}. Only if the others are lost for good, give up the commits that only they have: "
-            f"swarmctl exec {settings.TASK} python3 /app/take_over.py")
+def count_needed(client, candidates):
+    """A restore of the cluster also takes MEMBERS back, and members that were added since may have the last commits."""
+    has_restored_znodes = client.exists(f"{CLUSTER}/sync")
+    return max(settings.MEMBERS, candidates[latest(candidates)]["members"]) if has_restored_znodes else settings.MEMBERS
 
 
-def latest(positions):
-    return max(sorted(positions), key=positions.get)
+def describe_wait(candidates, needed):
+    text = f"waiting for all {needed} members, to find the one with the latest data; {len(candidates)} are there"
+    if needed > settings.MEMBERS:
+        text += f". Add the others again with swarmctl catalog upgrade STACK --no-backup --set MEMBERS={needed}"
+    if latest(candidates) == settings.NAME and files.exist():
+        text += (". Only if the others are lost for good, give up the commits that only they have: "
+                 f"swarmctl exec {settings.TASK} python3 /app/take_over.py")
+    return text
 
 
-def read_positions(client):
-    positions = {}
+def latest(candidates):
+    """The timelines of a history that was abandoned may have higher numbers than those of the present one."""
+    def rank(name):
+        timeline, end = candidates[name]["position"]
+        began = files.History(*candidates[name]["history"]).began_ms
+        return timeline > 0, began, timeline, end
+
+    return max(sorted(candidates), key=rank)
+
+
+def read_candidates(client):
+    candidates = {}
     for name in client.get_children(CANDIDATES):
         try:
-            positions[name] = json.loads(client.get(f"{CANDIDATES}/{name}")[0])
+            candidates[name] = json.loads(client.get(f"{CANDIDATES}/{name}")[0])
         except NoNodeError:
             logging.info("%s has left", name)
-    return positions
+    return candidates
 
 
-def become_first(client):
+def become_first(client, candidates):
     if not files.exist():
         logging.info("No member has data, so this one creates the database")
         files.create()
@@ -96,14 +114,16 @@ def become_first(client):
     configuration = {**earlier, **settings.MANAGED, "synchronous_mode_strict": settings.IS_STRICT}
     client.ensure_path(CLUSTER)
 
+    # Files of another history cannot be rewound to this one.
+    own = candidates[settings.NAME]["history"]
+    compared = {name: own for name, candidate in candidates.items() if candidate["history"] == own}
+
     # If this member's session has expired, the others may have chosen again.
     transaction = client.transaction()
     transaction.check(f"{CANDIDATES}/{settings.NAME}", 0)
-    proof = proof_of_choice(client)
-    if proof:
-        transaction.create(proof)
-        for restored in {"config", "sync"}.intersection(client.get_children(CLUSTER)):
-            transaction.delete(f"{CLUSTER}/{restored}")
+    transaction.create(choice.path(client), json.dumps(compared).encode())
+    for restored in PERSISTENT_KEYS.intersection(client.get_children(CLUSTER)):
+        transaction.delete(f"{CLUSTER}/{restored}")
     transaction.create(f"{CLUSTER}/config", json.dumps(configuration).encode())
     transaction.create(f"{CLUSTER}/sync", json.dumps({"leader": settings.NAME, "sync_standby": None}).encode())
     for result in transaction.commit():

@@ -1,7 +1,7 @@
 """Runs patroni or patronictl with this package's changes.
 
 Only this cluster's members can read and write its znodes; Patroni itself sets only x509 ACLs. The others are in
-cluster_restore, rewind and strict_mode.
+choice, rewind and strict_mode.
 """
 
 import functools
@@ -10,7 +10,7 @@ import sys
 
 from kazoo.security import make_digest_acl
 
-import cluster_restore
+import choice
 import rewind
 import settings
 import strict_mode
@@ -28,7 +28,7 @@ def main():
     else:
         from patroni.__main__ import main as program
 
-        cluster_restore.guard()
+        choice.guard()
         rewind.guard()
         rewind.count_last_checkpoint()
         strict_mode.wait_only_for_members()

@@ -6,17 +6,20 @@ using Swarmctl.Connection;
 namespace Swarmctl.Clusters;
 
 /// <summary>Lets an upgrade restart a broker only when the previous one has caught up, so that topics stay writable.</summary>
-/// <param name="before">The state of streams before the upgrade; null without brokers.</param>
+/// <param name="before">The state of streams before the upgrade; null without brokers, or if it is unknown, as with 0.2.0.</param>
 internal sealed class BrokerRestarts(Session s, StreamsStatus? before)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    public static bool IsBroker(Node node) => node.Description?.Engine?.Labels.ContainsKey(StreamsLabel.OfNode) == true;
-
     public static async Task<BrokerRestarts> BeginAsync(Session s, UpgradePlan plan, CancellationToken ct)
     {
-        StreamsStatus? before = plan.Steps.Any(static step => step.Any(IsBroker)) ? await StreamsSection.ReadAsync(s, ct) : null;
+        StreamsStatus? before = plan.Steps.Any(HasBroker) ? await StreamsSection.ReadAsync(s, ct) : null;
+        if (before is { Partitions: 0 } && IsUnknown(before))
+        {
+            s.Around.Warn("the state of the brokers is unknown, so each restarts without waiting for the previous one to catch up");
+            return new(s, null);
+        }
         if (before is { UnderReplicatedPartitions: > 0 })
         {
             s.Around.Warn("some partitions are under-replicated, so they may reject writes while another of their brokers restarts");
@@ -28,7 +31,7 @@ internal sealed class BrokerRestarts(Session s, StreamsStatus? before)
     /// <exception cref="UserException">It does not recover in time.</exception>
     public async Task WaitBeforeAsync(IReadOnlyList<Node> step, CancellationToken ct)
     {
-        if (before is null || !step.Any(IsBroker))
+        if (before is null || !HasBroker(step))
         {
             return;
         }
@@ -46,13 +49,17 @@ internal sealed class BrokerRestarts(Session s, StreamsStatus? before)
         }
     }
 
+    private static bool HasBroker(IReadOnlyList<Node> step) => step.Any(SinglePoints.IsBroker);
+
+    private static bool IsUnknown(StreamsStatus status) => status.Findings.Any(static finding => finding.Kind == "unknown");
+
     private static bool HasRecovered(StreamsStatus before, StreamsStatus? now) => now switch
     {
         null => false,
         { IsHealthy: true } => true,
 
         // A broker that was down from the start does not hold up the others.
-        _ => !before.IsHealthy
+        _ => !before.IsHealthy && !IsUnknown(now)
             && now.UnreachableBrokers <= before.UnreachableBrokers
             && now.OfflinePartitions <= before.OfflinePartitions
             && now.UnderReplicatedPartitions <= before.UnderReplicatedPartitions,

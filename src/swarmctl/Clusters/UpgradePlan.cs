@@ -27,8 +27,8 @@ internal sealed record UpgradePlan(
         return new UpgradePlan(
             [
                 .. toDo.Where(IsManager).OrderBy(n => n.ManagerStatus?.Leader ?? false).Select(n => (IReadOnlyList<Node>)[n]),
-                .. workers.Where(BrokerRestarts.IsBroker).Chunk(1),
-                .. workers.Where(n => !BrokerRestarts.IsBroker(n)).Chunk(workersAtATime),
+                .. workers.Where(SinglePoints.IsBroker).Chunk(1),
+                .. workers.Where(n => !SinglePoints.IsBroker(n)).Chunk(workersAtATime),
             ],
             [.. kinds[Kind.Done]],
             [.. kinds[Kind.Foreign]],

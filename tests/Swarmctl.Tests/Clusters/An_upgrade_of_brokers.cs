@@ -73,6 +73,17 @@ public sealed class An_upgrade_of_brokers : IAsyncLifetime
         Assert.Equal(["b", "d"], _restarts[..2]);
     }
 
+    [Fact]
+    public async Task Warns_that_it_cannot_wait_with_a_leader_that_only_lists_the_brokers()
+    {
+        (_manager.Streams.OnStatus, _manager.Streams.State, _manager.Streams.Rows) = (null, null, [new BrokerRow()]);
+
+        CommandResult result = await UpgradeAsync();
+
+        Assert.Equal((0, 4), (result.ExitCode, _restarts.Count));
+        Assert.StartsWith("Warning: the state of the brokers is unknown", result.Errors);
+    }
+
     private static Node Worker(string name, bool isBroker = false)
     {
         var engine = new EngineDescription { Labels = { [SkepMark.EngineLabel] = "0.3.0", [PackageLabels.Installed] = "" } };

@@ -31,7 +31,8 @@ internal static class RestoredVolumes
             }
             else if (ServiceData.Stored.Read(resource) is (_, StoredServiceData found))
             {
-                var restored = new StoredServiceData(found) { RestoredAt = now.ToTimestamp() };
+                // A task that still waits for its directory reports that again. One that has started since reports nothing.
+                var restored = new StoredServiceData(found) { RestoredAt = now.ToTimestamp(), MissingPath = "" };
                 restored.FormerManagers.Clear();
                 restored.FormerManagers.Add(withEngine);
                 resource.Payload.Value = restored.ToByteString();

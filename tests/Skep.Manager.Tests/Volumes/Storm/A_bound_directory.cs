@@ -99,6 +99,32 @@ public sealed class A_bound_directory : AgentCluster
         RunUntilWritten(StormStack.FilesPath);
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task That_was_missing_at_the_backup_of_the_cluster_is_a_problem_only_if_it_still_is(bool returns) => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string home = NodeOfTask("uploads");
+        Agents[home].Engine.KillAll();
+        Action mount = Disks.Unmount((home, StormStack.Directory));
+        Run(10);
+        Snapshot backup = BackUpCluster();
+        if (returns)
+        {
+            mount();
+            RunUntilWritten(StormStack.FilesPath);
+            Run(20);
+        }
+
+        Agents[home].Disconnect();
+        RestoreStore(backup);
+        Agents[home].Connect();
+        Run(20);
+
+        Assert.Equal(returns ? 0 : 1, Problems.Count(static text => text.Contains("/srv/files is missing", StringComparison.Ordinal)));
+    });
+
     [Fact]
     public Task After_a_restore_it_waits_until_the_former_managers_have_joined_again() => RunAsync(() =>
     {

@@ -224,7 +224,9 @@ internal sealed partial class LittleManager
     // Allocator and scheduler: everything new is given to the feasible node with the fewest tasks.
     private void Place()
     {
-        if (!Store.Read(static v => v.List<SwarmTask>().Any(static t => t.IsWanted() && t.Observed() <= TaskState.Pending)))
+        // The scheduler also ends the tasks that are shut down before they have a node.
+        TaskState last = HasScheduler ? TaskState.Shutdown : TaskState.Complete;
+        if (!Store.Read(v => v.List<SwarmTask>().Any(t => t.DesiredState <= last && t.Observed() <= TaskState.Pending)))
         {
             return;
         }

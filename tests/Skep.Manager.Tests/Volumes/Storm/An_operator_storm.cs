@@ -35,6 +35,7 @@ public sealed partial class An_operator_storm : AgentCluster
     [Theory]
     [MemberData(nameof(AllSeeds))]
     [InlineData(78644508)] // restores a cluster backup that was taken during a move
+    [InlineData(17351526)] // ends with a task that was replaced before it had a node
     public Task Loses_no_write_and_gives_no_directory_a_second_writer(int seed) => RunAsync(() => Storm(seed));
 
     [Theory]
@@ -86,9 +87,9 @@ public sealed partial class An_operator_storm : AgentCluster
         }
 
         // An incident that has recurred ends only after a longer quiet time.
-        Assert.DoesNotContain(ObserveIncidents(seconds: 4, skipped: TimeSpan.FromMinutes(31)), IsOutage);
-
-        static bool IsOutage(Incident incident) => incident.Severity == ProblemSeverity.Critical;
+        List<Incident> outages = ObserveIncidents(seconds: 4, skipped: TimeSpan.FromMinutes(31))
+            .FindAll(static incident => incident.Severity == ProblemSeverity.Critical);
+        Assert.True(outages.Count == 0, $"still open: {string.Join('\n', outages)}\n{string.Join('\n', Problems)}\n{Cluster.Describe()}");
     }
 
     // Nobody repairs anything for a minute. The engines say which services were of no use, not the store.

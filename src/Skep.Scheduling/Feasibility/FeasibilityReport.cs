@@ -36,7 +36,7 @@ public static class FeasibilityReport
         FeasibilityFilters.Constraints => "Change the constraint, or add the required label to a node.",
         FeasibilityFilters.Platform => "Use an image for this platform, or add a node with the image's platform.",
         FeasibilityFilters.HostPorts => "Publish another port, or add a node where it is free.",
-        FeasibilityFilters.MaxReplicas when task.IsMember => "Add a node: each member needs its own.",
+        FeasibilityFilters.MaxReplicas when task.NeedsOwnNode => "Add a node: each member needs its own.",
         FeasibilityFilters.MaxReplicas => "Raise --replicas-max-per-node, or add a node.",
         FeasibilityFilters.Engine => "Start a container engine on a node, or use the process runtime.",
         FeasibilityFilters.Runtime => "Add a node with this runtime, or use an image.",

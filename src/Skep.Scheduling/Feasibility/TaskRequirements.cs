@@ -52,7 +52,7 @@ public sealed class TaskRequirements
         NeedsEngine = spec.RuntimeCase == TaskSpec.RuntimeOneofCase.Container;
         RuntimeKind = spec.RuntimeCase == TaskSpec.RuntimeOneofCase.Generic ? spec.Generic.Kind : null;
         Label = SkepLabels.Of(task).NeededOfNode;
-        IsMember = SkepLabels.Of(task).HasReplicatedVolumes;
+        NeedsOwnNode = MaxReplicas == 1 && SkepLabels.Of(task).HasReplicatedVolumes;
         UsesBuiltInServices = SkepLabels.Of(task)[SkepLabels.Uses] is not null;
         _keyWithoutKinds = Label is null ? KeyOfNodeOnlyParts() : $"{KeyOfNodeOnlyParts()}\nL{Label.Level}";
         _keyWithoutKinds += UsesBuiltInServices ? "\nB" : "";
@@ -124,8 +124,8 @@ public sealed class TaskRequirements
     /// <summary>Whether it has the label <c>skep.uses</c>, which needs a data path.</summary>
     public bool UsesBuiltInServices { get; }
 
-    /// <summary>Whether it has the label <c>skep.replicated</c>, so that its volumes are a copy of the other slots' data.</summary>
-    public bool IsMember { get; }
+    /// <summary>Whether it is a member of a service with the label <c>skep.replicated</c>, of which a node may have one.</summary>
+    public bool NeedsOwnNode { get; }
 
     /// <summary>Plugins its node must have.</summary>
     public IReadOnlyList<RequiredPlugin> Plugins { get; }

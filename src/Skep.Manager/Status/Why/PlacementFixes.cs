@@ -148,7 +148,7 @@ internal sealed class PlacementFixes
     private void RaiseReplicasPerNode()
     {
         ServiceSpec Allowing(long max) => Changed(s => s.Task.Placement.MaxReplicas = (ulong)max);
-        if (_requested.MaxReplicas == 0 || _requested.IsMember || (Try(Allowing(0)) is var best && !Helps(best)))
+        if (_requested.MaxReplicas == 0 || _requested.NeedsOwnNode || (Try(Allowing(0)) is var best && !Helps(best)))
         {
             return;
         }

@@ -115,13 +115,14 @@ internal sealed class FairPlacement(
                 ? successors.PlaceEach(requested, tasks, now, Placed)
                 : placer.Place(requested, tasks, now, Placed);
         }
-        if (requested is { IsMember: true, MaxReplicas: 1, Volumes.Held: [] })
+        VolumeTies preferred = requested.Volumes.Held.Count == 0 ? volumes.PreferenceOf(task, fleet) : VolumeTies.None;
+        if (requested is { NeedsOwnNode: true, Volumes.Held: [] })
         {
             // A node is free between two tasks of its member, which can run nowhere else.
             VolumeOnNode[] avoided = [.. requested.Volumes.Released, .. volumes.CopiesOfMembers(task)];
             requested = requested.With(requested.Volumes with { Released = avoided });
+            preferred = preferred.IsEmpty ? preferred : preferred with { Released = avoided };
         }
-        VolumeTies preferred = requested.Volumes.Held.Count == 0 ? volumes.PreferenceOf(task, fleet) : VolumeTies.None;
         if ((preferred.IsEmpty || successors.PlaceEach(requested.With(preferred), tasks, now, Placed) == 0)
             && (_fitNowhere.Contains(SpecKey.Of(task)) || placer.Place(requested, tasks, now, Placed) == 0))
         {

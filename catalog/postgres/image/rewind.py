@@ -25,7 +25,7 @@ def guard():
 
 
 def count_last_checkpoint():
-    """A former primary that runs as a replica reports the start of its shutdown checkpoint as its position.
+    """A former primary that is killed as a replica has the start of its shutdown checkpoint as its minimum recovery point.
 
     If the new primary has all but that record, Patroni 3.0 would not rewind, and the member could never follow.
     """

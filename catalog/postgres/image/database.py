@@ -11,8 +11,10 @@ import patroni_api
 import settings
 
 WRITE_SECONDS = 5
+ELECTION_SECONDS = 10  # longer than Patroni needs to promote a member
 SEGMENT_BYTES = 16 << 20
 MAX_LAG_BYTES = 4 * SEGMENT_BYTES
+NO_PRIMARY = "there is no primary"
 OLDEST_SEGMENT = "SELECT min(substr(name, 9)) FROM pg_ls_dir('pg_wal', true, false) name WHERE name ~ '^[0-9A-F]{24}$'"
 
 # A receiver that hangs, for example in a write to its disk, cannot time out and still says that it is streaming.
@@ -42,8 +44,19 @@ class Database:
         self._is_configured = False
         self._is_strict = False
         self._written_at = 0
+        self._leaderless_since = time.monotonic()
 
     def check(self):
+        state = self._check()
+        if state.text != NO_PRIMARY:
+            self._leaderless_since = time.monotonic()
+        if time.monotonic() - self._leaderless_since < ELECTION_SECONDS:
+            return state
+        return state._replace(
+            text=f"{NO_PRIMARY}, and only the last one or its synchronous replica takes over. Only if both are lost for good, "
+            f"give up their last commits: swarmctl exec {settings.TASK} patronictl failover --force --candidate {settings.NAME}")
+
+    def _check(self):
         try:
             if self._connection is None or self._connection.closed:
                 self._connection = connect(host="/tmp", user="postgres")
@@ -118,9 +131,7 @@ def repair_replica(sql):
     if leader and leader["name"] == settings.NAME:
         return State("this member is becoming the primary")
     if leader is None:
-        return State(
-            "there is no primary, and only the last one or its synchronous replica takes over. Only if both are lost for good, "
-            f"give up their last commits: swarmctl exec {settings.TASK} patronictl failover --force --candidate {settings.NAME}")
+        return State(NO_PRIMARY)
     with contextlib.closing(connect(host=leader["host"], user="rewinder", password=settings.PASSWORDS["rewinder"])) as remote:
         oldest = one(remote.cursor(), OLDEST_SEGMENT)
     available_from = (int(oldest[:8], 16) << 32) + int(oldest[8:], 16) * SEGMENT_BYTES

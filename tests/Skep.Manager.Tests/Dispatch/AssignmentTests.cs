@@ -1,6 +1,7 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
 using Skep.Manager.Dispatch;
+using Skep.Manager.Dispatch.Feeds;
 using Skep.Manager.Tests.Support;
 
 namespace Skep.Manager.Tests.Dispatch;
@@ -78,17 +79,17 @@ public sealed class AssignmentTests
     public async Task Changes_within_100_ms_go_out_together()
     {
         await using DispatchFixture f = await StartedAsync("n1");
-        OpenStream<SessionMessage> session = f.OpenSession("n1");
-        OpenStream<AssignmentsMessage> stream = f.OpenAssignments("n1", (await session.FirstAsync("registration")).SessionId);
+        using NodeFeed otherNode = f.Dispatcher.Feeds.Router.Open("n2");
+        OpenStream<AssignmentsMessage> stream = await OpenAsync(f);
         await stream.FirstAsync("the first message");
         for (int i = 0; i < 50; i++)
         {
             await f.AddTaskAsync($"t{i}", "n1");
         }
 
-        // Commits are delivered in order: when the session shows this one, the clock may advance.
-        await f.RenameNodeAsync("n1");
-        await session.Messages.NextAsync("the changes have been handed out");
+        // One loop routes the changes of all tasks, in order: when it has routed this one, the clock may advance.
+        await f.AddTaskAsync("last", "n2");
+        await otherNode.WaitAsync(CancellationToken.None).Within("the changes are routed");
         Assert.Equal(0, stream.Messages.Waiting);
         Assert.Equal(50, (await stream.Messages.NextAsync(f.Time, "all of them")).Changes.Count);
     }

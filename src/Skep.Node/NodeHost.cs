@@ -102,7 +102,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
             LogStarted(_logger, source.Current.NodeId, source.Current.ClusterId, source.Current.Role);
             if (options.ForceNewCluster)
             {
-                await new ForcedCluster(state, logs.CreateLogger<ForcedCluster>())
+                await new ForcedCluster(state, time, logs.CreateLogger<ForcedCluster>())
                     .RunAsync(source.Current, keys, LocalAddress.Advertised(options), ct);
             }
             engineApi.Identity = source;

@@ -246,7 +246,7 @@ internal sealed partial class ManagerHost : IAsyncDisposable
         };
         NodeIdentity own = _node.Identity.Current;
         await ClusterBootstrap.CompleteAsync(Store.Store, _node.State, own, settings, ct);
-        await new ForcedCluster(_node.State, _node.Logger<ForcedCluster>()).CompleteAsync(Store, own.NodeId, _node.Time, ct);
+        await new ForcedCluster(_node.State, _node.Time, _node.Logger<ForcedCluster>()).CompleteAsync(Store, own.NodeId, ct);
     }
 
     private ClusterMembership Membership() => (Store.Store.Membership.Cluster is { } cluster

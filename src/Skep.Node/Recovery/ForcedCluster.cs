@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Microsoft.Extensions.Logging;
+using Skep.Coordination;
 using Skep.Identity;
 using Skep.Identity.Files;
 using Skep.Identity.Keys;
@@ -14,7 +15,7 @@ using RaftMember = Skep.Raft.RaftMember;
 namespace Skep.Node.Recovery;
 
 /// <summary><c>--force-new-cluster</c>: a manager that has lost its quorum continues alone, with its whole log.</summary>
-internal sealed partial class ForcedCluster(StateDirectory state, ILogger<ForcedCluster> logger)
+internal sealed partial class ForcedCluster(StateDirectory state, TimeProvider time, ILogger<ForcedCluster> logger)
 {
     private const string Flag = "--force-new-cluster";
 
@@ -61,6 +62,7 @@ internal sealed partial class ForcedCluster(StateDirectory state, ILogger<Forced
                     OlderDataKeys = dataKeys.Older,
                     GroupId = DurableStore.GroupId,
                     Member = new RaftMember(member, address),
+                    FirstCommands = new Dictionary<ulong, byte[]> { [CoordinationService.GroupId] = RestoreMark.Command(time.GetUtcNow()) },
                 },
                 given => EvictedMembersFile.Add(state, given.GivenUp.Select(static m => m.Id)),
                 ct);
@@ -92,7 +94,7 @@ internal sealed partial class ForcedCluster(StateDirectory state, ILogger<Forced
     /// <summary>
     /// Removes the evicted managers' nodes from the store. Call it when this manager becomes the leader, before its loops start.
     /// </summary>
-    public async Task CompleteAsync(DurableStore store, string nodeId, TimeProvider time, CancellationToken ct)
+    public async Task CompleteAsync(DurableStore store, string nodeId, CancellationToken ct)
     {
         if (EvictedMembersFile.Read(state) is not { } givenUp)
         {

@@ -19,6 +19,12 @@ public sealed record RaftRecoveryOptions
 
     /// <summary>The surviving member, with its future address.</summary>
     public required RaftMember Member { get; init; }
+
+    /// <summary>
+    /// By group, a command that tells its state machine that entries may be lost. If the member is forced to continue that group alone,
+    /// the command is committed before any new proposal. An interrupted recovery may commit it twice.
+    /// </summary>
+    public IReadOnlyDictionary<ulong, byte[]> FirstCommands { get; init; } = new Dictionary<ulong, byte[]>();
 }
 
 /// <summary>The state of the surviving member after a recovery.</summary>
@@ -115,23 +121,34 @@ public static class RaftRecovery
         }
 
         var found = new RaftRecovered(others, last, Math.Min(hard.Commit, last));
-        if (configuration is { Voters: [var only], OutgoingVoters: [], Learners: [] } && only.Id == self)
+        ulong term = Math.Max(hard.Term, lastTerm);
+        bool isAlone = configuration is { Voters: [var only], OutgoingVoters: [], Learners: [] } && only.Id == self;
+
+        // An earlier attempt may have been interrupted between its records.
+        if (isAlone && hard.Term >= lastTerm && hard.Commit >= configurationAt)
         {
-            // It may have been interrupted between its records.
-            return (found, hard.Term >= lastTerm && hard.Commit >= configurationAt
-                ? []
-                : [new HardState(Math.Max(hard.Term, lastTerm), self, last).ToRecord(group)]);
+            return (found, []);
         }
 
-        // Any prefix of these three records is a usable log. The only voter's disk is a majority, so its entry is committed: from here on
-        // it ignores former leaders.
-        ulong term = Math.Max(hard.Term, lastTerm) + 1;
-        return (found,
-        [
-            new HardState(term, self, hard.Commit).ToRecord(group),
-            LogRecord.Configuration(group, last + 1, term, RaftConfiguration.Single(options.Member).Encode()),
-            new HardState(term, self, last + 1).ToRecord(group),
-        ]);
+        // Any prefix of these records is a usable log. The only voter's disk is a majority, so its entries are committed: from here on it
+        // ignores former leaders.
+        List<LogRecord> records = [];
+        if (!isAlone)
+        {
+            term++;
+            last++;
+            records.Add(new HardState(term, self, hard.Commit).ToRecord(group));
+            records.Add(LogRecord.Configuration(group, last, term, RaftConfiguration.Single(options.Member).Encode()));
+        }
+
+        if (options.FirstCommands.TryGetValue(group, out byte[]? command))
+        {
+            last++;
+            records.Add(LogRecord.Command(group, last, term, command));
+        }
+
+        records.Add(new HardState(term, self, last).ToRecord(group));
+        return (found, records);
     }
 
     /// <summary>Begins a log with a snapshot, of a group whose only voter is this member.</summary>

@@ -2,7 +2,7 @@ using Skep.Acceptance.Networks;
 
 namespace Skep.Acceptance.Catalog;
 
-/// <summary>One manager and two workers, each with a member. The cluster's backup is from before a failover.</summary>
+/// <summary>Three nodes, each with a member. The cluster returns to its state from before a failover.</summary>
 [Soak]
 [Collection(CatalogCluster.Name)]
 public sealed class Postgres_in_a_restored_cluster(ITestOutputHelper output)
@@ -12,6 +12,34 @@ public sealed class Postgres_in_a_restored_cluster(ITestOutputHelper output)
     [Fact]
     public Task Keeps_the_commits_that_the_former_primary_lacks() =>
         CatalogCluster.RunAsync(output, ["--coordination", "2181"], RunAsync, managers: 1);
+
+    [Fact]
+    public Task Waits_for_the_others_if_the_forced_manager_has_missed_the_failover() =>
+        CatalogCluster.RunAsync(output, ["--coordination", "2181"], ForceAsync);
+
+    private static async Task ForceAsync(CatalogCluster c)
+    {
+        await c.ImportBaseImageAsync("catalog/postgres");
+        await c.CtlAsync("catalog", "install", "postgres", "db");
+        await c.UntilReplicatingAsync();
+        LanNode former = (await c.QueryAsync("select 1")).Node;
+        await c.PowerOffAsync(former);
+        await c.QueryAsync("create table after_the_failover ()");
+        foreach (LanNode lost in c.Lan.Nodes.Where(node => node != former))
+        {
+            await lost.Machine.PowerOffAsync();
+        }
+
+        DateTime since = DateTime.UtcNow;
+        await former.Machine.PowerOnAsync();
+        c.Skep.Ask(former.Daemon.Start("--force-new-cluster"));
+
+        // Its znodes name its own member as the primary.
+        string[] advice = await c.AdviceAsync("db", $@"exec db_member\.\d {TakeOver}", since);
+        await c.Lan.UntilPrintsAsync("none of its 3 members is healthy", "cluster", "status");
+        await c.CtlAsync(advice);
+        Assert.Equal(former, (await c.QueryAsync("select 1")).Node);
+    }
 
     private static async Task RunAsync(CatalogCluster c)
     {

@@ -65,6 +65,27 @@ public sealed class RaftRecoveryTests
         Assert.Equal(left.Commands.Commands, joined.Commands.Commands);
     }
 
+    [Fact]
+    public async Task The_first_command_comes_between_the_old_entries_and_the_new_ones_and_only_if_members_were_given_up()
+    {
+        await using Members members = await Members.StartAsync(3);
+        await members.ProposeAsync("before");
+        await Members.UntilAppliedAsync(members[1], "before");
+        foreach (ulong id in (ulong[])[1, 2, 3])
+        {
+            await members.StopAsync(id);
+        }
+        RaftRecoveryOptions options =
+            Options(members.DirectoryOf(1)) with { FirstCommands = new Dictionary<ulong, byte[]> { [Group] = "forced"u8.ToArray() } };
+
+        await RaftRecovery.ForceSingleAsync(options, null, Cancelled);
+        await RaftRecovery.ForceSingleAsync(options, null, Cancelled);
+
+        await members.StartAsync(1);
+        await members.ProposeAsync("alone");
+        Assert.Equal(["before", "forced", "alone"], members[1].Commands.Commands.Select(static c => c.Command));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -31,11 +31,33 @@ internal sealed partial class DeletedBinds(SwarmTask task)
         }
 
         // Editors and package managers replace files all the time, and the container can still read the old one.
-        List<string> deleted = ReadDeletedMountPoints(pid).FindAll(path => Directory.Exists($"/proc/{pid}/root{path}"));
-        return _binds.Find(bind => deleted.Contains(ContainerMismatch.Normalize(bind.Target))) is { } found
+        List<string> deleted = ReadDeletedMountPoints(pid);
+        SpecMount? found = _binds.Find(bind =>
+            deleted.Contains(ContainerMismatch.Normalize(bind.Target)) && WasDirectory($"/proc/{pid}/root/{bind.Target}", bind.Source));
+        return found is not null
             ? $"mount {UserText.Short(found.Target)}: its directory {UserText.Short(found.Source)} was deleted on the node, so the "
                 + "container cannot read or write files there"
             : null;
+    }
+
+    /// <summary>Whether a bind whose source was deleted is one of a directory.</summary>
+    /// <param name="inContainer">The mount point. Only root can look into a container.</param>
+    /// <param name="source">The path on the node, where a file that was replaced is a file again.</param>
+    internal static bool WasDirectory(string inContainer, string source)
+    {
+        if (Path.Exists(inContainer))
+        {
+            return Directory.Exists(inContainer);
+        }
+        try
+        {
+            return File.GetAttributes(source).HasFlag(FileAttributes.Directory);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // Nothing has replaced it, or this user cannot tell.
+            return e is FileNotFoundException or DirectoryNotFoundException;
+        }
     }
 
     private static List<string> ReadDeletedMountPoints(long pid)

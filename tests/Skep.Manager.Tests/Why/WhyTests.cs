@@ -238,6 +238,14 @@ public sealed class WhyTests : IDisposable
         Assert.Contains("grace period of 10s", stopping.Summary, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_task_that_was_replaced_before_it_had_a_node()
+    {
+        AddTask(await Create(), "t1", TaskState.Pending, TaskState.Shutdown, node: "");
+
+        Assert.EndsWith("it never had a node, so there is nothing to stop", (await OnlyReason("t1")).Summary, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(TaskState.Preparing, TaskState.Ready, Kind.Preparing)]
     [InlineData(TaskState.Rejected, TaskState.Shutdown, Kind.Rejected)]

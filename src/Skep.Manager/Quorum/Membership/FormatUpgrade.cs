@@ -16,7 +16,8 @@ internal static class FormatUpgrade
             if (node.Status?.State != NodeStatus.Types.State.Ready
                 || members.Find(node.Id)?.Reachability != RaftMemberStatus.Types.Reachability.Reachable)
             {
-                return $"manager {NodeNames.Of(node)} is not up, so its version is unknown: start it, or demote it";
+                return $"manager {NodeNames.Of(node)} is not up, so its version is unknown: start it and wait until it is READY, "
+                    + "or demote it";
             }
             if (!node.Supports(Feature.StoreFormat3))
             {

@@ -78,7 +78,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         }
         if (!task.IsWanted())
         {
-            return [Stopping(task, node)];
+            return [task.NodeId.Length == 0 ? Discarded(task) : Stopping(task, node)];
         }
         if (IsAsDesired(task))
         {
@@ -237,7 +237,13 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         return isStepOfStack ? $"{advice} If services wait for this job, deploy the stack again instead." : advice;
     }
 
-    private static Reason Stopping(SwarmTask task, Node? node) => TaskFacts.IsUnreachable(node) && task.NodeId.Length > 0
+    private static Reason Discarded(SwarmTask task) => new()
+    {
+        Kind = Kind.Stopping,
+        Summary = $"its desired state is {WireNames.Of(task.DesiredState)}; it never had a node, so there is nothing to stop",
+    };
+
+    private static Reason Stopping(SwarmTask task, Node? node) => TaskFacts.IsUnreachable(node)
         ? Unavailable(task, node, "cannot be reached to stop the task")
         : new()
         {

@@ -1,5 +1,8 @@
+using System.Text;
+using Skep.Coordination.Serving;
 using Skep.Coordination.Snapshots;
 using Skep.Coordination.Tree;
+using Skep.Jute;
 using Skep.Raft;
 
 namespace Skep.Coordination;
@@ -26,10 +29,29 @@ public sealed record RestoredCoordination(SeededGroup Group, int Znodes, long Zx
         {
             throw new InvalidDataException($"the backup's coordination data cannot be read: {e.Message}", e);
         }
+        return Of(tree, takenAt, now);
+    }
+
+    internal static RestoredCoordination Of(ZnodeTree tree, DateTimeOffset takenAt, DateTimeOffset now)
+    {
         int limited = tree.Advance(RestoreAdvance.Of(tree.LastZxid, takenAt, now));
-        RestoreMark.WriteTo(tree, now);
+        MarkAsRestored(tree, now);
         TreeSnapshot snapshot = tree.Capture();
         var group = new SeededGroup(CoordinationService.GroupId, 1, (output, ct) => Task.Run(() => snapshot.WriteTo(output), ct));
         return new RestoredCoordination(group, tree.Count, tree.LastZxid, limited);
+    }
+
+    // Applications that keep a fact in both a znode and their own files, such as who their primary is, must know which went back.
+    private static void MarkAsRestored(ZnodeTree tree, DateTimeOffset now)
+    {
+        const string Path = $"{Member.OwnPath}/restored";
+        if (tree.Exists(Member.OwnPath, out _) != ErrorCode.Ok)
+        {
+            return; // the service has never had a leader
+        }
+        OpCode write = tree.Exists(Path, out _) == ErrorCode.Ok ? OpCode.SetData : OpCode.Create;
+        byte[] time = Encoding.UTF8.GetBytes($"{now.UtcDateTime:s}Z");
+        var mark = new MultiOp(write, Path, time, OwnNodeGuard.Readable, Flags: 0, TtlMs: 0, Version: -1);
+        tree.Apply(Caller.Own, mark, tree.LastZxid, now.ToUnixTimeMilliseconds());
     }
 }

@@ -23,24 +23,6 @@ public sealed class The_clusters_own_node
     private bool IsThere => _group.Member.Look(static v => v.Tree.Exists(Member.OwnPath, out _)) == ErrorCode.Ok;
 
     [Fact]
-    public void Gets_a_later_mark_from_each_forced_recovery()
-    {
-        _group.Member.Apply(RestoreMark.Command(DateTimeOffset.UnixEpoch));
-        long first = ReadMark().Stat.Mzxid;
-
-        _group.Member.Apply(RestoreMark.Command(DateTimeOffset.UnixEpoch.AddHours(1)));
-
-        Assert.True(ReadMark().Stat.Mzxid > first);
-        Assert.Equal("1970-01-01T01:00:00Z"u8, ReadMark().Data!.Value.Span);
-
-        GetDataResponse ReadMark() => _group.Member.Look(static view =>
-        {
-            Assert.Equal(ErrorCode.Ok, view.Tree.GetData(Caller.Own, "/skep/restored", out GetDataResponse mark));
-            return mark;
-        });
-    }
-
-    [Fact]
     public void Is_deleted_by_nobody_who_comes_along_and_the_response_keeps_its_place()
     {
         _group.Ask(_anybody, 1, OpCode.Create, new CreateRequest("/a", null, Trees.Open, 0));

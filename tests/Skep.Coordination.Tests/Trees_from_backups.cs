@@ -79,6 +79,29 @@ public sealed class Trees_from_backups
     }
 
     [Fact]
+    public async Task The_tree_of_a_forced_manager_is_like_a_restored_one()
+    {
+        _t.Do(Create("/skep"));
+        _t.Do(Create("/queue"));
+        _t.Do(Create("/held", 1));
+        using MemoryStream onDisk = new(), rewritten = new();
+        _t.Tree.Capture().WriteTo(onDisk);
+        onDisk.Position = 0;
+        (long Zxid, int Sequence) lost = Enqueue(_t.Tree, 5_000);
+
+        var forced = new ForcedCoordination(TakenAt);
+        await forced.RestoreSnapshotAsync(1, onDisk, CancellationToken.None);
+        await forced.CaptureSnapshot()(rewritten, CancellationToken.None);
+
+        rewritten.Position = 0;
+        ZnodeTree tree = TreeSnapshot.Read(rewritten);
+        Assert.Empty(tree.Sessions);
+        Assert.Equal((ErrorCode.NoNode, ErrorCode.Ok), (tree.Exists("/held", out _), tree.Exists("/skep/restored", out _)));
+        (long Zxid, int Sequence) next = Enqueue(tree, 1);
+        Assert.True(lost.Zxid < next.Zxid && lost.Sequence < next.Sequence);
+    }
+
+    [Fact]
     public void A_backup_without_a_tree_gets_a_zxid_from_the_clock_that_JSON_keeps_exact()
     {
         var restored = RestoredCoordination.Read(null, TakenAt, TakenAt.AddYears(200));

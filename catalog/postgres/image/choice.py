@@ -1,7 +1,7 @@
 """The record of the last choice of a first primary, which begins a history of the database.
 
-A restore of Skep's cluster takes the znodes back in time, so they may name a former primary that lacks the later commits. Only a choice
-that was made after the latest restore counts.
+A restore of Skep's cluster takes the znodes back in time, and --force-new-cluster counts as one. They may then name a former primary
+that lacks the later commits, so only a choice that was made after the latest restore counts.
 """
 
 import json
@@ -46,7 +46,7 @@ def guard():
     def _cluster_loader(dcs, cluster_path):
         choice = read(dcs._client)
         if choice is None or choice.history != files.history():
-            print("The cluster was restored, so this member's next task compares its data with that of the others", flush=True)
+            print("The cluster was recovered, so this member's next task compares its data with that of the others", flush=True)
             os._exit(0)
         return original(dcs, cluster_path)
 

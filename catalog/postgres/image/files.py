@@ -146,7 +146,7 @@ def prepare_to_join(current, are_of_current):
         end_rewind()
     elif not are_of_current:
         aside = VOLUME / "pgdata-before-restore"
-        logging.warning("The cluster was restored without this member. Its files move to %s", aside)
+        logging.warning("The cluster was recovered without this member. Its files move to %s", aside)
         remove(aside)
         DATA.rename(aside)
     mark_as_member(current)

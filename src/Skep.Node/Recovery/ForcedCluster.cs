@@ -51,6 +51,7 @@ internal sealed partial class ForcedCluster(StateDirectory state, TimeProvider t
                 + "one, or restore a backup with --restore FILE");
         }
         ulong member = MemberFile.Read(state, self.NodeId) ?? MemberIds.OfBootstrapper(self.NodeId);
+        var znodes = new ForcedCoordination(time.GetUtcNow());
         RaftRecovered found;
         try
         {
@@ -62,12 +63,12 @@ internal sealed partial class ForcedCluster(StateDirectory state, TimeProvider t
                     OlderDataKeys = dataKeys.Older,
                     GroupId = DurableStore.GroupId,
                     Member = new RaftMember(member, address),
-                    FirstCommands = new Dictionary<ulong, byte[]> { [CoordinationService.GroupId] = RestoreMark.Command(time.GetUtcNow()) },
+                    Rewriters = new Dictionary<ulong, IStateMachine> { [CoordinationService.GroupId] = znodes },
                 },
                 given => EvictedMembersFile.Add(state, given.GivenUp.Select(static m => m.Id)),
                 ct);
         }
-        catch (Exception e) when (e is RaftLogException or InvalidOperationException or InvalidDataException)
+        catch (Exception e) when (e is RaftLogException or InvalidOperationException or InvalidDataException or IOException)
         {
             throw new NodeStartException(
                 $"{Flag}: {e.Message}; try another manager's state directory, or restore a backup with --restore FILE", e);

@@ -21,10 +21,10 @@ public sealed record RaftRecoveryOptions
     public required RaftMember Member { get; init; }
 
     /// <summary>
-    /// By group, a command that tells its state machine that entries may be lost. If the member is forced to continue that group alone,
-    /// the command is committed before any new proposal. An interrupted recovery may commit it twice.
+    /// Empty state machines of the groups whose state must change if entries may be lost. Each replays its group's log, and the member
+    /// continues from the snapshot that it then captures.
     /// </summary>
-    public IReadOnlyDictionary<ulong, byte[]> FirstCommands { get; init; } = new Dictionary<ulong, byte[]>();
+    public IReadOnlyDictionary<ulong, IStateMachine> Rewriters { get; init; } = new Dictionary<ulong, IStateMachine>();
 }
 
 /// <summary>The state of the surviving member after a recovery.</summary>
@@ -79,33 +79,36 @@ public static class RaftRecovery
         }
 
         using RaftLog log = await OpenAsync(options, ct);
-        (RaftRecovered found, IReadOnlyList<LogRecord> records) = Force(log, options.GroupId, options, follows: false);
-        List<LogRecord> all = [.. records];
-        List<ulong> changed = records.Count > 0 ? [options.GroupId] : [];
-        foreach (ulong following in log.Engine.Groups.Where(g => g != options.GroupId))
+        (RaftRecovered found, ForcedGroup first) = Plan(log, options.GroupId, options, follows: false);
+        IEnumerable<ForcedGroup> following =
+            log.Engine.Groups.Where(id => id != options.GroupId).Select(id => Plan(log, id, options, follows: true).Group);
+        List<ForcedGroup> changed = [.. following.Prepend(first).Where(static group => group.Records.Count > 0)];
+        foreach (ForcedGroup group in changed.Where(static group => group.Rewrite is not null))
         {
-            IReadOnlyList<LogRecord> more = Force(log, following, options, follows: true).Records;
-            all.AddRange(more);
-            changed.AddRange(more.Count > 0 ? [following] : []);
+            await GroupRewrite.ReplayAsync(log, group.Id, group.Rewrite!.Machine, ct);
         }
 
-        found = found with { ChangedGroupIds = changed };
-        if (records.Count > 0)
+        found = found with { ChangedGroupIds = [.. changed.Select(static group => group.Id)] };
+        if (first.Records.Count > 0)
         {
             before?.Invoke(found);
         }
 
         ct.ThrowIfCancellationRequested();
-        if (all.Count > 0)
+        foreach (ForcedGroup group in changed)
         {
-            await AppendAsync(log, [.. all]);
+            await log.AppendAsync(group.Records, CancellationToken.None);
+            if (group.Rewrite is { } rewrite)
+            {
+                var snapshot = new SeededGroup(group.Id, rewrite.Index, rewrite.Machine.CaptureSnapshot());
+                await GroupRewrite.WriteAsync(log, snapshot, rewrite.Term, options.Member, CancellationToken.None);
+            }
         }
 
         return found;
     }
 
-    private static (RaftRecovered Found, IReadOnlyList<LogRecord> Records) Force(
-        RaftLog log, ulong group, RaftRecoveryOptions options, bool follows)
+    private static (RaftRecovered Found, ForcedGroup Group) Plan(RaftLog log, ulong group, RaftRecoveryOptions options, bool follows)
     {
         ulong self = options.Member.Id;
         (ulong last, ulong lastTerm, HardState hard) = log.Engine.Read(group, static g => (g.LastIndex, g.LastTerm, g.HardState));
@@ -121,34 +124,24 @@ public static class RaftRecovery
         }
 
         var found = new RaftRecovered(others, last, Math.Min(hard.Commit, last));
-        ulong term = Math.Max(hard.Term, lastTerm);
-        bool isAlone = configuration is { Voters: [var only], OutgoingVoters: [], Learners: [] } && only.Id == self;
-
-        // An earlier attempt may have been interrupted between its records.
-        if (isAlone && hard.Term >= lastTerm && hard.Commit >= configurationAt)
+        if (configuration is { Voters: [var only], OutgoingVoters: [], Learners: [] } && only.Id == self)
         {
-            return (found, []);
+            // An earlier attempt may have been interrupted before its last record.
+            bool isComplete = hard.Term >= lastTerm && hard.Commit >= configurationAt;
+            return (found, new(group, isComplete ? [] : [new HardState(Math.Max(hard.Term, lastTerm), self, last).ToRecord(group)]));
         }
 
-        // Any prefix of these records is a usable log. The only voter's disk is a majority, so its entries are committed: from here on it
-        // ignores former leaders.
-        List<LogRecord> records = [];
-        if (!isAlone)
+        ulong term = Math.Max(hard.Term, lastTerm) + 1;
+        LogRecord newTerm = new HardState(term, self, hard.Commit).ToRecord(group);
+        if (options.Rewriters.TryGetValue(group, out IStateMachine? machine))
         {
-            term++;
-            last++;
-            records.Add(new HardState(term, self, hard.Commit).ToRecord(group));
-            records.Add(LogRecord.Configuration(group, last, term, RaftConfiguration.Single(options.Member).Encode()));
+            return (found, new(group, [newTerm], new Rewrite(machine, last + 1, term)));
         }
 
-        if (options.FirstCommands.TryGetValue(group, out byte[]? command))
-        {
-            last++;
-            records.Add(LogRecord.Command(group, last, term, command));
-        }
-
-        records.Add(new HardState(term, self, last).ToRecord(group));
-        return (found, records);
+        // Any prefix of these three records is a usable log. The only voter's disk is a majority, so its entry is committed: from here on
+        // it ignores former leaders.
+        var alone = LogRecord.Configuration(group, last + 1, term, RaftConfiguration.Single(options.Member).Encode());
+        return (found, new(group, [newTerm, alone, new HardState(term, self, last + 1).ToRecord(group)]));
     }
 
     /// <summary>Begins a log with a snapshot, of a group whose only voter is this member.</summary>
@@ -193,16 +186,7 @@ public static class RaftRecovery
         using RaftLog log = await OpenAsync(options, ct);
         foreach (SeededGroup group in (IEnumerable<SeededGroup>)[new(options.GroupId, index, write), .. others])
         {
-            SnapshotWriter file = log.CreateSnapshot(
-                group.GroupId, group.Index, term, group.Index, RaftConfiguration.Single(options.Member).Encode());
-            await using (file)
-            {
-                await group.Write(file, ct);
-                file.Commit();
-            }
-
-            await AppendAsync(log, LogRecord.SnapshotMarker(group.GroupId, group.Index, term));
-            await AppendAsync(log, new HardState(term, options.Member.Id, group.Index).ToRecord(group.GroupId));
+            await GroupRewrite.WriteAsync(log, group, term, options.Member, ct);
         }
     }
 
@@ -211,8 +195,6 @@ public static class RaftRecovery
         var engine = new LogEngineOptions(new DataKeys(options.DataKey, options.OlderDataKeys));
         return Task.Run(() => RaftLog.Open(options.Directory, engine, MaxQueuedWrites, static _ => { }), ct);
     }
-
-    private static Task AppendAsync(RaftLog log, params LogRecord[] records) => log.AppendAsync(records, CancellationToken.None);
 
     private static (ulong Index, RaftConfiguration Configuration) ReadConfiguration(RaftLog log, ulong group)
     {
@@ -229,4 +211,9 @@ public static class RaftRecovery
             ? (at, RaftConfiguration.Decode(log.Engine.ReadEntries(group, at, 0)[0].Payload.Span))
             : (index, configuration);
     }
+
+    /// <summary>What makes the member the only voter of a group: records, and then perhaps a snapshot.</summary>
+    private sealed record ForcedGroup(ulong Id, IReadOnlyList<LogRecord> Records, Rewrite? Rewrite = null);
+
+    private sealed record Rewrite(IStateMachine Machine, ulong Index, ulong Term);
 }

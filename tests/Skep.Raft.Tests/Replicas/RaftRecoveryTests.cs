@@ -65,25 +65,43 @@ public sealed class RaftRecoveryTests
         Assert.Equal(left.Commands.Commands, joined.Commands.Commands);
     }
 
-    [Fact]
-    public async Task The_first_command_comes_between_the_old_entries_and_the_new_ones_and_only_if_members_were_given_up()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_rewritten_group_continues_from_the_snapshot_of_all_its_commands_even_after_a_failed_attempt(bool failsFirst)
     {
         await using Members members = await Members.StartAsync(3);
-        await members.ProposeAsync("before");
-        await Members.UntilAppliedAsync(members[1], "before");
+        await members.ProposeAsync("in the snapshot");
+        await Members.UntilAppliedAsync(members[1], "in the snapshot");
+        await members[1].Group.TakeSnapshotAsync();
+        await members.ProposeAsync("in the log");
+        await Members.UntilAppliedAsync(members[1], "in the log");
         foreach (ulong id in (ulong[])[1, 2, 3])
         {
             await members.StopAsync(id);
         }
-        RaftRecoveryOptions options =
-            Options(members.DirectoryOf(1)) with { FirstCommands = new Dictionary<ulong, byte[]> { [Group] = "forced"u8.ToArray() } };
+        if (failsFirst)
+        {
+            var fullDisk = new TaskCompletionSource();
+            fullDisk.SetException(new IOException("no space"));
+            await Assert.ThrowsAsync<IOException>(() => ForceAsync(new CommandList { HoldSnapshots = fullDisk }));
+        }
+        CommandList rewriter = new(), unused = new();
 
-        await RaftRecovery.ForceSingleAsync(options, null, Cancelled);
-        await RaftRecovery.ForceSingleAsync(options, null, Cancelled);
+        await ForceAsync(rewriter);
+        await ForceAsync(unused);
 
-        await members.StartAsync(1);
+        Assert.Equal((1, 0), (rewriter.SnapshotsCaptured, unused.SnapshotsCaptured));
+        Member left = await members.StartAsync(1);
         await members.ProposeAsync("alone");
-        Assert.Equal(["before", "forced", "alone"], members[1].Commands.Commands.Select(static c => c.Command));
+        Assert.Equal(["in the snapshot", "in the log", "alone"], left.Commands.Commands.Select(static c => c.Command));
+        Assert.True(left.Commands.RestoredFrom > rewriter.Commands[^1].Index);
+
+        Task ForceAsync(CommandList machine)
+        {
+            Dictionary<ulong, IStateMachine> rewriters = new() { [Group] = machine };
+            return RaftRecovery.ForceSingleAsync(Options(members.DirectoryOf(1)) with { Rewriters = rewriters }, null, Cancelled);
+        }
     }
 
     [Theory]

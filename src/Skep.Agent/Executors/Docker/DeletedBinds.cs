@@ -53,10 +53,13 @@ internal sealed partial class DeletedBinds(SwarmTask task)
         {
             return File.GetAttributes(source).HasFlag(FileAttributes.Directory);
         }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return true; // nothing has replaced it, so it is gone, whatever it was
+        }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Nothing has replaced it, or this user cannot tell.
-            return e is FileNotFoundException or DirectoryNotFoundException;
+            return false; // this user cannot tell
         }
     }
 

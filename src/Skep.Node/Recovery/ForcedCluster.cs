@@ -10,6 +10,7 @@ using Skep.Node.StateFiles;
 using Skep.Raft;
 using Skep.Store.Durability;
 using Skep.Store.Members;
+using Skep.Streams.Managers;
 using RaftMember = Skep.Raft.RaftMember;
 
 namespace Skep.Node.Recovery;
@@ -51,7 +52,6 @@ internal sealed partial class ForcedCluster(StateDirectory state, TimeProvider t
                 + "one, or restore a backup with --restore FILE");
         }
         ulong member = MemberFile.Read(state, self.NodeId) ?? MemberIds.OfBootstrapper(self.NodeId);
-        var znodes = new ForcedCoordination(time.GetUtcNow());
         RaftRecovered found;
         try
         {
@@ -63,7 +63,7 @@ internal sealed partial class ForcedCluster(StateDirectory state, TimeProvider t
                     OlderDataKeys = dataKeys.Older,
                     GroupId = DurableStore.GroupId,
                     Member = new RaftMember(member, address),
-                    Rewriters = new Dictionary<ulong, IStateMachine> { [CoordinationService.GroupId] = znodes },
+                    Rewriters = CreateRewriters(),
                 },
                 given => EvictedMembersFile.Add(state, given.GivenUp.Select(static m => m.Id)),
                 ct);
@@ -108,6 +108,19 @@ internal sealed partial class ForcedCluster(StateDirectory state, TimeProvider t
             LogDropped(logger, node.Id, node.Description?.Hostname ?? "");
         }
         EvictedMembersFile.Remove(state);
+    }
+
+    // Clients and brokers may have seen entries that this manager lacks, so these services continue as after a restore.
+    private Dictionary<ulong, IStateMachine> CreateRewriters()
+    {
+        var evicted = new Lazy<IReadOnlyList<ulong>>(() => EvictedMembersFile.Read(state) ?? []);
+        var streams = new ForcedStreams(node => evicted.Value.Any(member => MemberIds.IsOf(member, node)));
+        return new()
+        {
+            [CoordinationService.GroupId] = new ForcedCoordination(time.GetUtcNow()),
+            [StreamsService.MetadataGroupId] = streams.Metadata,
+            [StreamsService.CoordinatorGroupId] = streams.Coordinator,
+        };
     }
 
     [LoggerMessage(

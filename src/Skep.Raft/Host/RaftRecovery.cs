@@ -21,8 +21,8 @@ public sealed record RaftRecoveryOptions
     public required RaftMember Member { get; init; }
 
     /// <summary>
-    /// Empty state machines of the groups whose state must change if entries may be lost. Each replays its group's log, and the member
-    /// continues from the snapshot that it then captures.
+    /// Empty state machines of the groups whose state must change if entries may be lost. All of them replay their groups' logs,
+    /// and the member continues from the snapshots that they then capture, far beyond the last index.
     /// </summary>
     public IReadOnlyDictionary<ulong, IStateMachine> Rewriters { get; init; } = new Dictionary<ulong, IStateMachine>();
 }
@@ -54,6 +54,9 @@ public static class RaftRecovery
 {
     private const int MaxQueuedWrites = 16;
 
+    // State machines use indexes as epochs, so those of lost entries must not be used again.
+    private const ulong SkippedIndexes = 1_000_000;
+
     /// <summary>Whether the directory contains a log, even a partly created one.</summary>
     public static bool HasLog(string directory) =>
         System.IO.Directory.Exists(directory) && System.IO.Directory.EnumerateFiles(directory).Select(Path.GetFileName).Any(
@@ -83,9 +86,12 @@ public static class RaftRecovery
         IEnumerable<ForcedGroup> following =
             log.Engine.Groups.Where(id => id != options.GroupId).Select(id => Plan(log, id, options, follows: true).Group);
         List<ForcedGroup> changed = [.. following.Prepend(first).Where(static group => group.Records.Count > 0)];
-        foreach (ForcedGroup group in changed.Where(static group => group.Rewrite is not null))
+
+        // One snapshot may depend on the state of another group, even if an interrupted attempt has rewritten that.
+        bool needsReplay = changed.Any(static group => group.Rewrite is not null);
+        foreach (ulong id in log.Engine.Groups.Where(id => needsReplay && options.Rewriters.ContainsKey(id)))
         {
-            await GroupRewrite.ReplayAsync(log, group.Id, group.Rewrite!.Machine, ct);
+            await GroupRewrite.ReplayAsync(log, id, options.Rewriters[id], ct);
         }
 
         found = found with { ChangedGroupIds = [.. changed.Select(static group => group.Id)] };
@@ -135,7 +141,7 @@ public static class RaftRecovery
         LogRecord newTerm = new HardState(term, self, hard.Commit).ToRecord(group);
         if (options.Rewriters.TryGetValue(group, out IStateMachine? machine))
         {
-            return (found, new(group, [newTerm], new Rewrite(machine, last + 1, term)));
+            return (found, new(group, [newTerm], new Rewrite(machine, last + SkippedIndexes, term)));
         }
 
         // Any prefix of these three records is a usable log. The only voter's disk is a majority, so its entry is committed: from here on

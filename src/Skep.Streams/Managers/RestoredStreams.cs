@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Skep.Raft;
+using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.Streams.Transactions;
 using Skep.V1;
@@ -16,8 +17,11 @@ public static class RestoredStreams
     private const int Ahead = 1_000_000;
 
     /// <summary>The groups that the restored manager begins with.</summary>
-    public static IReadOnlyList<SeededGroup> Groups(StreamsBackup backup)
+    /// <param name="backup">Modified in place.</param>
+    /// <param name="isLost">Whether a node is no longer in the cluster, so that its broker may never return.</param>
+    public static IReadOnlyList<SeededGroup> Groups(StreamsBackup backup, Func<string, bool> isLost)
     {
+        StreamsMetadata before = StreamsMetadata.Empty.With(new StreamsRecords { IsWhole = true, Records = { backup.Clone().Records } });
         foreach (StreamsRecord record in backup.Records)
         {
             switch (record.RecordCase)
@@ -32,6 +36,7 @@ public static class RestoredStreams
                     record.Partition.Left.Clear(); // what a broker has may be newer than this
                     record.Partition.Eligible.Clear(); // records may have been committed without them since
                     record.Partition.Suspect.Clear();
+                    RequireLongestLog(record.Partition, before, isLost);
                     break;
                 case StreamsRecord.RecordOneofCase.NextProducerId:
                     record.NextProducerId += Ahead;
@@ -51,6 +56,24 @@ public static class RestoredStreams
             new SeededGroup(StreamsService.MetadataGroupId, index, (output, _) => WriteAsync(backup.Records, output)),
             new SeededGroup(StreamsService.CoordinatorGroupId, index, (output, _) => WriteAsync(groups, output)),
         ];
+    }
+
+    // An in-sync replica of the backup may have fallen behind since. If it led, the others would truncate acknowledged records. Each of
+    // those is on min.insync.replicas replicas, so the longest log is complete if fewer than that many are left out of the comparison.
+    private static void RequireLongestLog(PartitionInfo partition, StreamsMetadata before, Func<string, bool> isLost)
+    {
+        Topic topic = before.Find(Wire.Id(partition.Topic))!;
+        PartitionState state = topic.Partitions[partition.Index];
+        int needed = state.Replicas.Length - topic.MinInSync(partition.Index) + 1;
+        bool awaitsOperator = state is { InSync.IsEmpty: true, Eligible.IsEmpty: true, Suspect.IsEmpty: true };
+        if (needed <= 1 || awaitsOperator || before.Level < StreamsLevel.Second)
+        {
+            return;
+        }
+
+        int[] expected = [.. state.InSync.Where(id => before.IsAlive(id) && !isLost(before.Brokers[id].NodeId))];
+        partition.InSync.Clear();
+        partition.Suspect.AddRange(expected.Length >= needed ? expected : state.Replicas);
     }
 
     // The logs may have later epochs of the producer, so its successor gets a new producer id. A decided transaction still gets its

@@ -1,3 +1,4 @@
+using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.V1;
@@ -88,6 +89,14 @@ internal sealed class ManagersAtWork
     {
         Elect = new ElectLeader { Partition = new PartitionKey { Topic = Wire.Bytes(Id(id)) }, IsUnclean = isUnclean },
     });
+
+    /// <summary>The cluster is restored from a backup of this state, without the nodes of these brokers.</summary>
+    public void Restore(params int[] lost)
+    {
+        var backup = new StreamsBackup { Records = { State.ToRecords() } };
+        _ = RestoredStreams.Groups(backup, node => lost.Any(broker => node == $"node {broker}"));
+        State = StreamsMetadata.Empty.With(new StreamsRecords { IsWhole = true, Records = { backup.Records } });
+    }
 
     public PartitionState Partition(byte topic, int index = 0) => State.Find(Id(topic))!.Partitions[index];
 

@@ -140,13 +140,11 @@ public sealed class Transactions_by_the_coordinators_rules
         End(commit: true);
         Add();
         TransactionalProducer before = Entry;
-        (_, _, Func<Stream, CancellationToken, Task> write) = RestoredStreams.Groups(new StreamsBackup
-        {
-            Records = { new StreamsRecord { Partition = new PartitionInfo { Topic = Partition.Topic } } },
-            Groups = { new GroupCommand { Producer = before } },
-        })[1];
+        var backup = new StreamsBackup { Groups = { new GroupCommand { Producer = before } } };
+        backup.Records.Add(new StreamsRecord { Topic = new TopicInfo { Id = Partition.Topic, Name = "a" } });
+        backup.Records.Add(new StreamsRecord { Partition = new PartitionInfo { Topic = Partition.Topic } });
 
-        _table = (await RestoreAsync(write)).Current.Transactions;
+        _table = (await RestoreAsync(RestoredStreams.Groups(backup, isLost: static _ => false)[1].Write)).Current.Transactions;
 
         Assert.Equal((before.Decided, null), (Entry.Decided, Entry.Open));
         Assert.Equal(KafkaError.ProducerFenced, Do(new() { Producer = before.Producer, End = true }));

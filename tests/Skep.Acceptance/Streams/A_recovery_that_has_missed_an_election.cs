@@ -1,0 +1,86 @@
+namespace Skep.Acceptance.Streams;
+
+/// <summary>The recovered metadata names a former leader of the partition, which lacks an acknowledged record.</summary>
+public sealed class A_recovery_that_has_missed_an_election
+{
+    private const string Topic = "orders";
+
+    [Fact]
+    public async Task Waits_for_the_longest_log_after_a_restore()
+    {
+        Programs.Need();
+        await using SkepCluster c = await SkepCluster.StartManagersAsync(1, workers: 3, Brokers.Flags, Programs.Swarmd);
+        await Brokers.ServeAsync(c, 4);
+        Daemon[] workers = [.. c.Daemons.Skip(1)];
+        await CreateTopicAsync(c, workers);
+        string backup = Path.Combine(c.Directory, "backup"), passphrase = backup + ".passphrase";
+        await File.WriteAllTextAsync(passphrase, "correct horse\n", TestContext.Current.CancellationToken);
+        await c.OkAsync("cluster", "backup", backup, "--passphrase-file", passphrase);
+        await FailOverAndStopAllAsync(c, workers[0]);
+
+        Directory.Delete(c.Manager.StateDirectory, recursive: true);
+        c.Manager.Start("--restore", backup, "--restore-passphrase-file", passphrase);
+        workers[0].Start();
+        await UntilWhySaysAsync(c, "once all of them are up: start the brokers");
+        workers[1].Start();
+        workers[2].Start();
+
+        await AssertNothingIsLostAsync(c);
+    }
+
+    [Fact]
+    public async Task Waits_for_the_longest_log_after_a_forced_new_cluster()
+    {
+        await using SkepCluster c = await Brokers.StartAsync(3);
+        Daemon[] managers = [.. c.Daemons];
+        await CreateTopicAsync(c, managers);
+        await c.CaughtUpAsync();
+        await FailOverAndStopAllAsync(c, managers[0]);
+
+        managers[0].Start("--force-new-cluster");
+        await UntilWhySaysAsync(c, "with a new state directory and its previous --streams-dir");
+        string token = await c.WorkerTokenAsync();
+        foreach (Daemon lost in managers[1..])
+        {
+            c.Join($"new-{lost.Name}", token, [.. Brokers.Flags(), "--streams-dir", Path.Combine(lost.StateDirectory, "streams")]);
+        }
+
+        await AssertNothingIsLostAsync(c);
+    }
+
+    // The first replica leads.
+    private static async Task CreateTopicAsync(SkepCluster c, Daemon[] replicas)
+    {
+        string[] brokers = (await Brokers.OkAsync(c, "brokers")).Split('\n');
+        List<string> ids = [];
+        foreach (Daemon replica in replicas)
+        {
+            string node = (await c.NodeAsync(replica.Name)).Id;
+            ids.Add(brokers.Single(line => line.Contains(node, StringComparison.Ordinal)).Split(' ')[0]);
+        }
+        await Brokers.OkAsync(c, "create", Topic, "--replicas", "3");
+        await Brokers.OkAsync(c, "reassign", Topic, "--to", string.Join(',', ids));
+        await UntilWhySaysAsync(c, "all replicas are in sync");
+        await Brokers.OkAsync(c, "elect", Topic);
+        await Brokers.ProduceAsync(c, Topic, ["before the election"]);
+    }
+
+    private static async Task FailOverAndStopAllAsync(SkepCluster c, Daemon leader)
+    {
+        await leader.KillAsync();
+        await Brokers.ProduceAsync(c, Topic, ["after the election"]);
+        await Task.WhenAll(c.Daemons.Where(static daemon => daemon.Runs).Select(static daemon => daemon.KillAsync()));
+    }
+
+    private static async Task AssertNothingIsLostAsync(SkepCluster c)
+    {
+        await UntilWhySaysAsync(c, "all replicas are in sync");
+        await Brokers.ProduceAsync(c, Topic, ["recovered"]);
+        Assert.Equal(["before the election", "after the election", "recovered"], await Brokers.ConsumeAsync(c, Topic));
+    }
+
+    private static Task UntilWhySaysAsync(SkepCluster c, string text) => Wait.Until(
+        $"why says '{text}'",
+        async () => (await Brokers.CtlAsync(c, null, "why", Topic)).Output.Contains(text, StringComparison.Ordinal),
+        async () => (await Brokers.CtlAsync(c, null, "why", Topic)).Output + await c.LogsAsync());
+}

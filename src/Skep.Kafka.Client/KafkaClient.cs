@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace Skep.Kafka.Client;
 
@@ -63,7 +64,7 @@ public sealed class KafkaClient(Func<CancellationToken, Task<KafkaClientOptions>
             MetadataResponse metadata = await MetadataAsync([], ct);
             MetadataBroker address = metadata.Brokers.FirstOrDefault(b => b.NodeId == broker)
                 ?? throw new IOException($"broker {broker} is unreachable");
-            connection = await BrokerConnection.ConnectAsync(address.Host, address.Port, _options!, ct);
+            connection = await ConnectAsync(address, ct);
             connection.Timeout = RequestTimeout ?? connection.Timeout;
             _brokers[broker] = connection;
         }
@@ -156,6 +157,18 @@ public sealed class KafkaClient(Func<CancellationToken, Task<KafkaClientOptions>
             _bootstrap.Dispose();
             _bootstrap = null;
             throw;
+        }
+    }
+
+    private async Task<BrokerConnection> ConnectAsync(MetadataBroker broker, CancellationToken ct)
+    {
+        try
+        {
+            return await BrokerConnection.ConnectAsync(broker.Host, broker.Port, _options!, ct);
+        }
+        catch (IOException e) when (e.InnerException is SocketException)
+        {
+            throw new IOException($"cannot connect to broker {broker.NodeId} at {broker.Host}:{broker.Port}: {e.Message}", e);
         }
     }
 

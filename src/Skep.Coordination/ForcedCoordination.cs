@@ -17,8 +17,9 @@ public sealed class ForcedCoordination : IStateMachine, IOutcomes
 
     public void Apply(ulong index, ReadOnlyMemory<byte> command) => _replica.Apply(command);
 
+    /// <exception cref="InvalidDataException">The stream holds no complete tree.</exception>
     public Task RestoreSnapshotAsync(ulong index, Stream snapshot, CancellationToken ct) =>
-        Task.Run(() => _replica.Take(TreeSnapshot.Read(snapshot)), ct);
+        Task.Run(() => _replica.Take(RestoredCoordination.ReadTree(snapshot, "manager")), ct);
 
     public Func<Stream, CancellationToken, Task> CaptureSnapshot()
     {

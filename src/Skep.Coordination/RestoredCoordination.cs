@@ -18,18 +18,19 @@ public sealed record RestoredCoordination(SeededGroup Group, int Znodes, long Zx
     /// <param name="backup">The tree; null for a backup without one, which gives an empty tree.</param>
     /// <param name="takenAt">When the backup was taken.</param>
     /// <exception cref="InvalidDataException">The stream holds no complete tree.</exception>
-    public static RestoredCoordination Read(Stream? backup, DateTimeOffset takenAt, DateTimeOffset now)
+    public static RestoredCoordination Read(Stream? backup, DateTimeOffset takenAt, DateTimeOffset now) =>
+        Of(backup is null ? ZnodeTree.New() : ReadTree(backup, "backup"), takenAt, now);
+
+    internal static ZnodeTree ReadTree(Stream snapshot, string owner)
     {
-        ZnodeTree tree;
         try
         {
-            tree = backup is null ? ZnodeTree.New() : TreeSnapshot.Read(backup);
+            return TreeSnapshot.Read(snapshot);
         }
         catch (SnapshotFormatException e)
         {
-            throw new InvalidDataException($"the backup's coordination data cannot be read: {e.Message}", e);
+            throw new InvalidDataException($"the {owner}'s coordination data cannot be read: {e.Message}", e);
         }
-        return Of(tree, takenAt, now);
     }
 
     internal static RestoredCoordination Of(ZnodeTree tree, DateTimeOffset takenAt, DateTimeOffset now)

@@ -113,8 +113,7 @@ internal sealed partial class ForcedCluster(StateDirectory state, TimeProvider t
     // Clients and brokers may have seen entries that this manager lacks, so these services continue as after a restore.
     private Dictionary<ulong, IStateMachine> CreateRewriters()
     {
-        var evicted = new Lazy<IReadOnlyList<ulong>>(() => EvictedMembersFile.Read(state) ?? []);
-        var streams = new ForcedStreams(node => evicted.Value.Any(member => MemberIds.IsOf(member, node)));
+        var streams = new ForcedStreams();
         return new()
         {
             [CoordinationService.GroupId] = new ForcedCoordination(time.GetUtcNow()),
@@ -141,7 +140,7 @@ internal sealed partial class ForcedCluster(StateDirectory state, TimeProvider t
         Level = LogLevel.Warning,
         Message = "Manager {Member:x} at {Address} is evicted. Never start it with its old state directory: this cluster would reject it, "
             + "and it could form a second cluster with the same ID together with other evicted managers. Empty its state "
-            + "directory before it rejoins")]
+            + "directory before it rejoins. If it was a broker, first move streams out of there, to pass it as --streams-dir")]
     private static partial void LogEvicted(ILogger logger, ulong member, string address);
 
     [LoggerMessage(

@@ -98,8 +98,7 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
             RestoredCluster restored = options.RestoreAsNew
                 ? RestoredCluster.AsNew(content, header.Index, nodeId, time, ClonedCluster.SuspendSideEffects)
                 : RestoredCluster.Same(content, header.Index, nodeId, time.GetUtcNow());
-            bool IsDropped(string node) => restored.Dropped.Any(dropped => dropped.Id == node);
-            SeededGroup[] groups = [znodes.Group, .. services.Streams is { } streams ? RestoredStreams.Groups(streams, IsDropped) : []];
+            SeededGroup[] groups = [znodes.Group, .. services.Streams is { } streams ? RestoredStreams.Groups(streams) : []];
             byte[]? unlockKey = await WriteAsync(header, restored, groups, ct);
             LogResult(header, restored);
             LogResult(header, znodes);

@@ -15,7 +15,7 @@ internal static class GroupRewrite
         {
             await using SnapshotReader reader = log.OpenSnapshot(group, applied);
             await machine.RestoreSnapshotAsync(applied, reader, ct);
-            await reader.CopyToAsync(Stream.Null, ct);
+            await reader.CopyToAsync(Stream.Null, ct); // verifies the rest of the file
         }
 
         while (applied < last)

@@ -71,10 +71,10 @@ internal sealed partial class Balancer
         return balancer._commands;
     }
 
-    // A move whose target has died or is full is redirected or canceled.
+    // A move whose target has died or is full is redirected or canceled. Without a leader, that target may have the only complete log.
     private void Redirect()
     {
-        foreach (Place place in _places.Where(static p => p.State.IsMoving))
+        foreach (Place place in _places.Where(static p => p.State.IsMoving && p.State.Leader != PartitionState.NoLeader))
         {
             PartitionState state = place.State;
             ImmutableArray<int> goal = place.Goal;

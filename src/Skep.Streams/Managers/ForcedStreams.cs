@@ -9,8 +9,7 @@ namespace Skep.Streams.Managers;
 /// Replays the logs of a manager that is forced to continue alone. It may have missed elections and changes of in-sync replicas, as a
 /// backup does. So its snapshots are those of <see cref="RestoredStreams"/>.
 /// </summary>
-/// <param name="isLost">Whether a node is one of the lost managers.</param>
-public sealed class ForcedStreams(Func<string, bool> isLost)
+public sealed class ForcedStreams
 {
     private readonly StreamsMachine _metadata = new();
     private readonly GroupTable _groups = new();
@@ -21,10 +20,11 @@ public sealed class ForcedStreams(Func<string, bool> isLost)
     /// <summary>The state machine of the Raft group for consumer groups.</summary>
     public IStateMachine Coordinator => new Rewriter(_groups, () => Restore(StreamsService.CoordinatorGroupId));
 
+    // Only the content counts: the recovery chooses the snapshot's index.
     private SeededGroup Restore(ulong groupId)
     {
         var backup = new StreamsBackup { Records = { _metadata.Current.ToRecords() }, Groups = { GroupTable.ToCommands(_groups.Current) } };
-        return RestoredStreams.Groups(backup, isLost).Single(group => group.GroupId == groupId);
+        return RestoredStreams.Groups(backup).Single(group => group.GroupId == groupId);
     }
 
     private sealed class Rewriter(IStateMachine replayed, Func<SeededGroup> restore) : IStateMachine

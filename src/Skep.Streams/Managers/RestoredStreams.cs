@@ -18,8 +18,7 @@ public static class RestoredStreams
 
     /// <summary>The groups that the restored manager begins with.</summary>
     /// <param name="backup">Modified in place.</param>
-    /// <param name="isLost">Whether a node is no longer in the cluster, so that its broker may never return.</param>
-    public static IReadOnlyList<SeededGroup> Groups(StreamsBackup backup, Func<string, bool> isLost)
+    public static IReadOnlyList<SeededGroup> Groups(StreamsBackup backup)
     {
         StreamsMetadata before = StreamsMetadata.Empty.With(new StreamsRecords { IsWhole = true, Records = { backup.Clone().Records } });
         foreach (StreamsRecord record in backup.Records)
@@ -36,7 +35,12 @@ public static class RestoredStreams
                     record.Partition.Left.Clear(); // what a broker has may be newer than this
                     record.Partition.Eligible.Clear(); // records may have been committed without them since
                     record.Partition.Suspect.Clear();
-                    RequireLongestLog(record.Partition, before, isLost);
+                    if (NeedsLongestLog(record.Partition, before))
+                    {
+                        record.Partition.InSync.Clear();
+                        record.Partition.Suspect.AddRange(record.Partition.Replicas);
+                    }
+
                     break;
                 case StreamsRecord.RecordOneofCase.NextProducerId:
                     record.NextProducerId += Ahead;
@@ -58,22 +62,14 @@ public static class RestoredStreams
         ];
     }
 
-    // An in-sync replica of the backup may have fallen behind since. If it led, the others would truncate acknowledged records. Each of
-    // those is on min.insync.replicas replicas, so the longest log is complete if fewer than that many are left out of the comparison.
-    private static void RequireLongestLog(PartitionInfo partition, StreamsMetadata before, Func<string, bool> isLost)
+    // An in-sync replica of the backup may have fallen behind since. If it led, the others would truncate acknowledged records.
+    private static bool NeedsLongestLog(PartitionInfo partition, StreamsMetadata before)
     {
         Topic topic = before.Find(Wire.Id(partition.Topic))!;
         PartitionState state = topic.Partitions[partition.Index];
-        int needed = state.Replicas.Length - topic.MinInSync(partition.Index) + 1;
+        bool commitsOnAllReplicas = topic.MinInSync(partition.Index) >= state.Replicas.Length;
         bool awaitsOperator = state is { InSync.IsEmpty: true, Eligible.IsEmpty: true, Suspect.IsEmpty: true };
-        if (needed <= 1 || awaitsOperator || before.Level < StreamsLevel.Second)
-        {
-            return;
-        }
-
-        int[] expected = [.. state.InSync.Where(id => before.IsAlive(id) && !isLost(before.Brokers[id].NodeId))];
-        partition.InSync.Clear();
-        partition.Suspect.AddRange(expected.Length >= needed ? expected : state.Replicas);
+        return before.Level >= StreamsLevel.Second && !commitsOnAllReplicas && !awaitsOperator;
     }
 
     // The logs may have later epochs of the producer, so its successor gets a new producer id. A decided transaction still gets its

@@ -1,8 +1,10 @@
 using Docker.Swarmkit.V1;
 using Skep.Identity.Authorization;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Recovery;
 using Skep.Manager.Tests.Control;
 using Skep.Store.Members;
+using Skep.V1;
 
 namespace Skep.Manager.Tests.Recovery;
 
@@ -64,6 +66,22 @@ public sealed class LostManagersTests : IDisposable
         Assert.Equal(TaskState.Orphaned, _cluster.Get<SwarmTask>("runs").Status.State);
         Assert.Equal(TaskState.Complete, _cluster.Get<SwarmTask>("ended").Status.State);
         Assert.Equal(TaskState.Running, _cluster.Get<SwarmTask>("elsewhere").Status.State);
+    }
+
+    [Fact]
+    public async Task Volume_operations_end_and_pins_count_as_restored_because_the_store_may_be_behind()
+    {
+        var volume = new StoredVolume { Name = "data", Copies = { new StoredVolumeCopy { NodeId = Worker } } };
+        await _cluster.Store.UpdateAsync(tx =>
+        {
+            StoredVolumes.Put(tx, volume);
+            StoredVolumes.Operations.Put(tx, "queued", new StoredVolumeOperation());
+        });
+
+        await DropAsync(ControlCluster.ManagerId);
+
+        Assert.Empty(_cluster.Store.Read(static view => StoredVolumes.Operations.All(view).ToList()));
+        Assert.True(_cluster.Store.Read(static view => StoredVolumes.Find(view, "data"))!.Copies.Single().IsRestored);
     }
 
     [Fact]

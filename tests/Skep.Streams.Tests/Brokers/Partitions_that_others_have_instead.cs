@@ -83,7 +83,7 @@ public sealed class Partitions_that_others_have_instead : IAsyncDisposable
         var backup = new StreamsBackup();
         MoveAway();
         backup.Records.AddRange(_managers.State.ToRecords());
-        _ = RestoredStreams.Groups(backup, isLost: static _ => false);
+        _ = RestoredStreams.Groups(backup);
         StreamsMetadata restored = StreamsMetadata.Empty.With(new StreamsRecords { IsWhole = true, Records = { backup.Records } });
         await RestartAsync(begins: false);
         Heard.OnStarted(new BrokerIdentity(1, 2000, "cluster"));

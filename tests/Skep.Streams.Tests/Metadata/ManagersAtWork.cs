@@ -90,11 +90,11 @@ internal sealed class ManagersAtWork
         Elect = new ElectLeader { Partition = new PartitionKey { Topic = Wire.Bytes(Id(id)) }, IsUnclean = isUnclean },
     });
 
-    /// <summary>The cluster is restored from a backup of this state, without the nodes of these brokers.</summary>
-    public void Restore(params int[] lost)
+    /// <summary>The cluster is restored from a backup of this state.</summary>
+    public void Restore()
     {
         var backup = new StreamsBackup { Records = { State.ToRecords() } };
-        _ = RestoredStreams.Groups(backup, node => lost.Any(broker => node == $"node {broker}"));
+        _ = RestoredStreams.Groups(backup);
         State = StreamsMetadata.Empty.With(new StreamsRecords { IsWhole = true, Records = { backup.Records } });
     }
 

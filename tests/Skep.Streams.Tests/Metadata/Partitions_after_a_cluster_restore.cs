@@ -1,3 +1,4 @@
+using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.V1;
@@ -17,16 +18,13 @@ public sealed class Partitions_after_a_cluster_restore
 
     private bool ElectsLongestLog => EligibleReplicas.NeedsLongestLog(_managers.Partition(1), _managers.State.IsAlive);
 
-    [Theory]
-    [InlineData(new int[0], new[] { 1, 2, 3 })]
-    [InlineData(new[] { 1 }, new[] { 2, 3 })]
-    [InlineData(new[] { 1, 2 }, new[] { 3, 1, 2 })]
-    public void Have_no_leader_until_enough_replicas_have_started_to_include_a_complete_one(int[] lost, int[] awaited)
+    [Fact]
+    public void Have_no_leader_until_all_replicas_have_started()
     {
         _managers.Create("a", 1, [1, 2, 3]);
-        _managers.Restore(lost);
+        _managers.Restore();
 
-        foreach (int broker in awaited)
+        foreach (int broker in (int[])[1, 2, 3])
         {
             Assert.False(ElectsLongestLog);
             Start(broker);
@@ -37,23 +35,37 @@ public sealed class Partitions_after_a_cluster_restore
     }
 
     [Fact]
-    public void Do_not_wait_for_a_broker_that_was_down_already()
+    public void Still_wait_for_the_others_if_one_returns_empty()
     {
         _managers.Create("a", 1, [1, 2, 3]);
-        _managers.Miss(3);
         _managers.Restore();
 
-        Start(1);
-        Start(2);
+        _managers.Start("node 2", directory: 9);
+        _managers.Serve(2);
+        Start(3);
 
-        Assert.True(ElectsLongestLog);
+        Assert.False(ElectsLongestLog);
+        Assert.Equal([1, 3], _managers.Partition(1).Suspect);
+    }
+
+    [Fact]
+    public void Keep_the_targets_of_a_move_that_may_have_ended_since()
+    {
+        _managers.Create("a", 1, [1]);
+        _managers.Move(1, 2);
+        _managers.Restore();
+        _managers.Do(new StreamsCommand { Standing = new ChangeStanding { Broker = 2, Standing = BrokerStanding.Removed } });
+
+        Dictionary<int, BrokerView> views = _managers.State.Brokers.Keys.ToDictionary(static id => id, static _ => default(BrokerView));
+
+        Assert.Empty(Balancer.Next(_managers.State, views, sizeOf: static _ => 0));
     }
 
     [Fact]
     public void Need_no_comparison_with_one_replica()
     {
         _managers.Create("a", 1, [2]);
-        _managers.Restore(lost: 2);
+        _managers.Restore();
 
         Start(2);
 

@@ -144,7 +144,7 @@ public sealed class Transactions_by_the_coordinators_rules
         backup.Records.Add(new StreamsRecord { Topic = new TopicInfo { Id = Partition.Topic, Name = "a" } });
         backup.Records.Add(new StreamsRecord { Partition = new PartitionInfo { Topic = Partition.Topic } });
 
-        _table = (await RestoreAsync(RestoredStreams.Groups(backup, isLost: static _ => false)[1].Write)).Current.Transactions;
+        _table = (await RestoreAsync(RestoredStreams.Groups(backup)[1].Write)).Current.Transactions;
 
         Assert.Equal((before.Decided, null), (Entry.Decided, Entry.Open));
         Assert.Equal(KafkaError.ProducerFenced, Do(new() { Producer = before.Producer, End = true }));

@@ -18,7 +18,7 @@ public static class LostManagers
     public static IEnumerable<Node> Among(IEnumerable<Node> nodes, Func<string, bool> isMember, string ownNodeId) =>
         nodes.Where(n => n.Id != ownNodeId && (n.Role == NodeRole.Manager || n.ManagerStatus is not null) && !isMember(n.Id));
 
-    /// <summary>Removes the nodes of the dropped members. Idempotent.</summary>
+    /// <summary>Removes the nodes of the dropped members, and resets the volumes' records as a restore does. Idempotent.</summary>
     /// <param name="store">The surviving manager's store; it must be the leader.</param>
     /// <param name="view">The group as that manager sees it.</param>
     /// <param name="givenUp">The members that were dropped.</param>
@@ -33,6 +33,10 @@ public static class LostManagers
         List<Node> lost = store.Read(v => Among(v.List<Node>(), id => view.OfNode(id) is not null, ownNodeId)
             .Concat(v.List<Node>().Where(n => n.Id != ownNodeId && view.OfNode(n.Id) is null && givenUp.Any(g => MemberIds.IsOf(g, n.Id))))
             .DistinctBy(static n => n.Id).ToList());
+        if (lost.Count > 0)
+        {
+            await RestoredVolumes.ResetAsync(store, lost, time.GetUtcNow(), ct);
+        }
         foreach (Node node in lost)
         {
             // Tasks first: after the node is removed, tasks left behind by a crash in between could not be found.

@@ -4,6 +4,7 @@ using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Scheduling;
+using Skep.Store;
 using Skep.V1;
 
 namespace Skep.Manager.Recovery;
@@ -55,6 +56,25 @@ internal static class RestoredVolumes
         {
             task.NodeId = "";
         }
+    }
+
+    /// <summary>The same for the store of a manager that was forced to continue alone, and may be as far behind as a backup.</summary>
+    /// <param name="formerManagers">They are still in the store.</param>
+    public static async Task ResetAsync(ClusterStore store, IReadOnlyList<Node> formerManagers, DateTimeOffset now, CancellationToken ct)
+    {
+        StoreSnapshot before = store.Read(view => new StoreSnapshot
+        {
+            Nodes = { view.List<Node>().ExceptBy(formerManagers.Select(static node => node.Id), static node => node.Id) },
+            Resources = { view.List<Resource>() },
+            Tasks = { view.List<SwarmTask>().Where(IsUnassignedSuccessor) },
+        });
+        StoreSnapshot after = before.Clone();
+        Reset(after, isClone: false, formerManagers, now);
+
+        List<string> removed = [.. before.Resources.Select(static r => r.Id).Except(after.Resources.Select(static r => r.Id))];
+        await store.BatchAsync(removed, static (tx, id) => tx.Remove<Resource>(id), ct);
+        await store.BatchAsync([.. after.Resources.Except(before.Resources)], static (tx, resource) => tx.Update(resource), ct);
+        await store.BatchAsync([.. after.Tasks.Except(before.Tasks)], static (tx, task) => tx.Update(task), ct);
     }
 
     private static bool IsUnassignedSuccessor(SwarmTask task) =>

@@ -225,12 +225,16 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         return offset;
     }
 
-    // Each replica applies retention by itself, so the last one to do so has the only copy, which may be corrupt.
+    // Each replica applies retention by itself, so the last one to do so has the only copy, which may be corrupt. A replica that
+    // is added later copies it with that gap.
     private bool IsLostAfterExpiry(long from, long to)
     {
         Replica[] replicas = [.. State.Replicas.Select(broker => cluster[broker].Broker?.Find(id)).OfType<Replica>()];
-        return replicas.Length > 1 && replicas.Where(replica => replica.Start < to).ToList() is [var last]
-            && last.Missing.Any(range => range.State == MissingState.Lost && range.From <= from && range.To >= to);
+        Replica[] holders = [.. replicas.Where(replica => replica.Start < to && replica.End > from)];
+        return replicas.Any(replica => replica.Start >= to) && holders.Any(replica => Gap(replica)?.State == MissingState.Lost)
+            && holders.All(replica => Gap(replica) is not null);
+
+        MissingRange? Gap(Replica replica) => replica.Missing.FirstOrDefault(range => range.From <= from && range.To >= to);
     }
 
     private void Learn(in RecordBatch batch, long baseOffset)

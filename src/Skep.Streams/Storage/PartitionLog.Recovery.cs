@@ -102,6 +102,11 @@ internal sealed partial class PartitionLog
             // Records were deleted before they were synced.
             log.DropAll(log.Start);
         }
+        else if (log.Start == log.End.Offset && log._segments.Count == 0)
+        {
+            // The last sync was in a segment that has since been deleted. Journal entries for that segment must not be replayed.
+            log.End = log.Synced = new LogPlace(log.Start, log.Start, 0);
+        }
 
         return log;
     }

@@ -7,8 +7,9 @@ public sealed class Logs_that_lose_power
     [Slow]
     public void Have_all_that_was_on_disk_and_nothing_that_was_truncated()
     {
-        const int TruncatesBeforeItsListedStart = 51268649, SalvagesAfterATruncation = 90782810;
-        foreach (int seed in Seeds.Take(Seeds.For(150, 150, 3_000)).Concat([TruncatesBeforeItsListedStart, SalvagesAfterATruncation]))
+        const int TruncatesBeforeItsListedStart = 51268649, SalvagesAfterATruncation = 90782810, ListsNoSegment = 47025766;
+        int[] regressions = [TruncatesBeforeItsListedStart, SalvagesAfterATruncation, ListsNoSegment];
+        foreach (int seed in Seeds.Take(Seeds.For(150, 150, 3_000)).Concat(regressions))
         {
             var logs = new LogsOnADisk(seed);
             for (int step = 0; step < 300; step++)

@@ -68,7 +68,7 @@ public sealed class A_recovery_that_has_missed_an_election
     private static async Task FailOverAndStopAllAsync(SkepCluster c, Daemon leader)
     {
         await leader.KillAsync();
-        await UntilWhySaysAsync(c, "2 of 3 replicas are in sync");
+        await UntilWhySaysAsync(c, "has an out-of-sync replica");
         await Brokers.ProduceAsync(c, Topic, ["after the election"]);
         await Task.WhenAll(c.Daemons.Where(static daemon => daemon.Runs).Select(static daemon => daemon.KillAsync()));
     }

@@ -20,7 +20,7 @@ public static class RestoredStreams
     /// <param name="backup">Modified in place.</param>
     public static IReadOnlyList<SeededGroup> Groups(StreamsBackup backup)
     {
-        StreamsMetadata before = StreamsMetadata.Empty.With(new StreamsRecords { IsWhole = true, Records = { backup.Clone().Records } });
+        bool canCompareLogs = backup.Records.Any(static record => record.Level >= StreamsLevel.Second);
         foreach (StreamsRecord record in backup.Records)
         {
             switch (record.RecordCase)
@@ -33,14 +33,12 @@ public static class RestoredStreams
                     record.Partition.LeaderEpoch += Ahead;
                     record.Partition.Version += Ahead;
                     record.Partition.Left.Clear(); // what a broker has may be newer than this
-                    record.Partition.Eligible.Clear(); // records may have been committed without them since
-                    record.Partition.Suspect.Clear();
-                    if (NeedsLongestLog(record.Partition, before))
+                    if (canCompareLogs)
                     {
-                        record.Partition.InSync.Clear();
-                        record.Partition.Suspect.AddRange(record.Partition.Replicas);
+                        RequireLongestLog(record.Partition);
                     }
 
+                    record.Partition.Eligible.Clear(); // records may have been committed without them since
                     break;
                 case StreamsRecord.RecordOneofCase.NextProducerId:
                     record.NextProducerId += Ahead;
@@ -63,13 +61,15 @@ public static class RestoredStreams
     }
 
     // An in-sync replica of the backup may have fallen behind since. If it led, the others would truncate acknowledged records.
-    private static bool NeedsLongestLog(PartitionInfo partition, StreamsMetadata before)
+    private static void RequireLongestLog(PartitionInfo partition)
     {
-        Topic topic = before.Find(Wire.Id(partition.Topic))!;
-        PartitionState state = topic.Partitions[partition.Index];
-        bool commitsOnAllReplicas = topic.MinInSync(partition.Index) >= state.Replicas.Length;
-        bool awaitsOperator = state is { InSync.IsEmpty: true, Eligible.IsEmpty: true, Suspect.IsEmpty: true };
-        return before.Level >= StreamsLevel.Second && !commitsOnAllReplicas && !awaitsOperator;
+        bool awaitsOperator = partition is { InSync.Count: 0, Eligible.Count: 0, Suspect.Count: 0 };
+        if (partition.Replicas.Count > 1 && !awaitsOperator)
+        {
+            partition.InSync.Clear();
+            partition.Suspect.Clear();
+            partition.Suspect.AddRange(partition.Replicas);
+        }
     }
 
     // The logs may have later epochs of the producer, so its successor gets a new producer id. A decided transaction still gets its

@@ -140,11 +140,13 @@ public sealed class Transactions_by_the_coordinators_rules
         End(commit: true);
         Add();
         TransactionalProducer before = Entry;
-        var backup = new StreamsBackup { Groups = { new GroupCommand { Producer = before } } };
-        backup.Records.Add(new StreamsRecord { Topic = new TopicInfo { Id = Partition.Topic, Name = "a" } });
-        backup.Records.Add(new StreamsRecord { Partition = new PartitionInfo { Topic = Partition.Topic } });
+        (_, _, Func<Stream, CancellationToken, Task> write) = RestoredStreams.Groups(new StreamsBackup
+        {
+            Records = { new StreamsRecord { Partition = new PartitionInfo { Topic = Partition.Topic } } },
+            Groups = { new GroupCommand { Producer = before } },
+        })[1];
 
-        _table = (await RestoreAsync(RestoredStreams.Groups(backup)[1].Write)).Current.Transactions;
+        _table = (await RestoreAsync(write)).Current.Transactions;
 
         Assert.Equal((before.Decided, null), (Entry.Decided, Entry.Open));
         Assert.Equal(KafkaError.ProducerFenced, Do(new() { Producer = before.Producer, End = true }));

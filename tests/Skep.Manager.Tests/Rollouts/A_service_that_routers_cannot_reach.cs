@@ -61,6 +61,18 @@ public sealed class A_service_that_routers_cannot_reach
     }
 
     [Fact]
+    public void Recovers_at_once_under_a_new_leader_that_has_seen_the_outage()
+    {
+        _c.ChangeLeader();
+        Refuse(_c.TaskIds, seconds: 5);
+        Assert.False(_c.Why.Converged);
+
+        Refuse([], seconds: 1);
+
+        Assert.True(_c.Why.Converged);
+    }
+
+    [Fact]
     public void Recovers_without_an_incident_if_one_task_begins_to_listen_soon()
     {
         Refuse(_c.TaskIds, seconds: 20);

@@ -30,6 +30,7 @@ internal sealed partial class RouteOutageRecorder(
 
     private readonly long _started = time.GetTimestamp();
     private Dictionary<string, ErrorWatch> _watches = [];
+    private List<string> _reported = [];
 
     public async Task StepAsync(CancellationToken ct)
     {
@@ -37,7 +38,10 @@ internal sealed partial class RouteOutageRecorder(
         Dictionary<string, uint> ports = unreachablePorts();
         Dictionary<string, uint> errors = ObserveErrors();
         List<string> known = time.GetElapsedTime(_started) < ReportTime ? [] : store.Read(view => RouteOutages.Stored.Keys(view).ToList());
-        foreach (string id in ports.Keys.Union(errors.Keys).Union(known))
+
+        // A router that has reported an outage to this leader is connected, so the end of its reports counts at once.
+        (List<string> reportedBefore, _reported) = (_reported, [.. ports.Keys]);
+        foreach (string id in ports.Keys.Union(errors.Keys).Union(known).Union(reportedBefore))
         {
             (Service? service, StoredRouteOutage? stored, StoredRouteOutage? outage) = store.Read(view => (
                 view.Get<Service>(id),

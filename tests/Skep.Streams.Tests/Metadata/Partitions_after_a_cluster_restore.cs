@@ -56,7 +56,7 @@ public sealed class Partitions_after_a_cluster_restore
         _managers.Restore();
         _managers.Do(new StreamsCommand { Standing = new ChangeStanding { Broker = 2, Standing = BrokerStanding.Removed } });
 
-        Dictionary<int, BrokerView> views = _managers.State.Brokers.Keys.ToDictionary(static id => id, static _ => default(BrokerView));
+        var views = _managers.State.Brokers.Keys.ToDictionary(static id => id, static _ => default(BrokerView));
 
         Assert.Empty(Balancer.Next(_managers.State, views, sizeOf: static _ => 0));
     }

@@ -1,4 +1,6 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Tests.Routing;
 using Skep.Manager.Why;
 using Skep.V1;
@@ -37,17 +39,31 @@ public sealed class A_service_whose_node_is_lost
     [Fact]
     public void Is_not_to_be_rolled_back_although_its_revision_counts_as_failed()
     {
-        _c.Stacks.StartRouter();
-        _c.Update(Label("skep.route", "a.test:80"));
-        _c.Update(Image("v2"));
-        _c.Stacks.Routers[0].Latest.FailingTasks.Add(new RouterReport.Types.FailingTask { TaskId = Running.Id, Port = 80, Problem = "no" });
-        _c.Run(40);
-        Assert.StartsWith("Roll back", Advice, StringComparison.Ordinal);
+        FailItsRevision();
 
         _c.Manager.Set(Running.NodeId, NodeStatus.Types.State.Down);
         _c.Run(30);
 
         Assert.StartsWith("Start swarmd on", Advice, StringComparison.Ordinal);
+        Assert.DoesNotContain(_c.Fixes, static fix => fix.Revision > 0);
+    }
+
+    [Fact]
+    public void Is_not_to_be_rolled_back_while_its_node_has_an_outdated_copy()
+    {
+        FailItsRevision();
+        SwarmTask waiting = Running.Clone();
+        waiting.Status.State = TaskState.Preparing;
+        _c.Manager.Change(waiting.NodeId, static node => node.Description.Engine.Labels[SkepMark.EngineLabel] = SkepMark.Version);
+
+        _c.Manager.Write(tx =>
+        {
+            StoredVolume volume = StoredVolumes.Find(tx, "data")!.Clone();
+            volume.Copies.Single().Fault = StoredVolumeCopy.Types.Fault.Outdated;
+            StoredVolumes.Put(tx, volume);
+            tx.Update(waiting);
+        });
+
         Assert.DoesNotContain(_c.Fixes, static fix => fix.Revision > 0);
     }
 
@@ -59,5 +75,15 @@ public sealed class A_service_whose_node_is_lost
         Reason reason = TaskExplainer.Unavailable(Running, manager, "is not reporting");
 
         Assert.EndsWith("swarmctl node demote node-1, and then swarmctl node remove node-1", reason.Mend, StringComparison.Ordinal);
+    }
+
+    private void FailItsRevision()
+    {
+        _c.Stacks.StartRouter();
+        _c.Update(Label("skep.route", "a.test:80"));
+        _c.Update(Image("v2"));
+        _c.Stacks.Routers[0].Latest.FailingTasks.Add(new RouterReport.Types.FailingTask { TaskId = Running.Id, Port = 80, Problem = "no" });
+        _c.Run(40);
+        Assert.StartsWith("Roll back", Advice, StringComparison.Ordinal);
     }
 }

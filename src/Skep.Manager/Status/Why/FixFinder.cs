@@ -53,7 +53,7 @@ internal static class FixFinder
     /// <summary>Null unless the current revision has failed, and the last healthy one has another spec, and a task could start.</summary>
     public static Fix? ToLastHealthy(Service service, WhySnapshot cluster) =>
         cluster.RevisionsOf(service) is { All: [{ State: Revision.Types.State.Failed } current, ..], LastHealthy: { } healthy } revisions
-        && current.Restores != healthy.Number && revisions.WhyNotRestorable(healthy) is null && !WaitsForLostNodes(service, cluster)
+        && current.Restores != healthy.Number && revisions.WhyNotRestorable(healthy) is null && !WaitsForItsData(service, cluster)
         && !RunsOnChange(service)
             ? revisions.RollBack(healthy)
             : null;
@@ -75,12 +75,14 @@ internal static class FixFinder
     // Such a job is often a migration, whose earlier revision must not run against newer data.
     private static bool RunsOnChange(Service service) => service.Spec.IsJob() && !SkepLabels.Of(service).IsScheduled;
 
-    // No revision runs without the node of its data, and the loss of that node may be why the current one counts as failed.
-    private static bool WaitsForLostNodes(Service service, WhySnapshot cluster)
+    // No revision runs without its data, and the loss of that data's node may be why the current one counts as failed.
+    private static bool WaitsForItsData(Service service, WhySnapshot cluster)
     {
         SwarmTask[] wanted = Array.FindAll(cluster.TasksOf(service.Id), static task => task.IsWanted());
-        return wanted.Length > 0
-            && wanted.All(task => cluster.VolumesOf(task).Held.Any(held => TaskFacts.IsUnreachable(cluster.FindNode(held.NodeId))));
+        return wanted.Length > 0 && wanted.All(task => cluster.VolumeFaultOf(task) is not null || HasVolumeOnLostNode(task));
+
+        bool HasVolumeOnLostNode(SwarmTask task) =>
+            cluster.VolumesOf(task).Held.Any(held => TaskFacts.IsUnreachable(cluster.FindNode(held.NodeId)));
     }
 
     // Null unless a task has exceeded the limit that the service has now. A task that has left the history had the current spec.

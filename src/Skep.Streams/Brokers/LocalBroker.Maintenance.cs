@@ -280,6 +280,7 @@ internal sealed partial class LocalBroker
             if (replica.EndWithoutLeader is { } end)
             {
                 end.Partition = Key(replica.Id);
+                end.WasReassigned = _directory.GivenAway.Contains(replica.Id);
                 report.LogEnds.Add(end);
             }
         }

@@ -12,11 +12,11 @@ internal sealed partial class LocalBroker
     // Whether reassigned replicas could not be deleted because the disk is full.
     private bool _hasLeftovers;
 
-    // Once the managers rely on a replica, it must no longer be marked as removed.
+    // Once the managers rely on a replica, it must no longer be marked as removed. Without a leader, they still need to know of it.
     private void TakeBack(StreamsMetadata before, StreamsMetadata now) =>
         _directory.GivenAway.Remove([.. _directory.GivenAway.All.Where(id =>
         now.Find(id.Topic) is { } topic && !ReferenceEquals(before.Find(id.Topic), topic) && id.Index < topic.Partitions.Length
-        && topic.Partitions[id.Index].Replicas.Contains(Self!.Id))]);
+        && topic.Partitions[id.Index] is { Leader: not PartitionState.NoLeader } state && state.Replicas.Contains(Self!.Id))]);
 
     // Delete replicas that were reassigned. States from before this broker's start never get here, and outdated ones are skipped, so no
     // other broker needs these records.

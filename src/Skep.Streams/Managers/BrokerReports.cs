@@ -71,8 +71,21 @@ internal sealed class BrokerReports
     public IEnumerable<StreamsCommand> DueElections(StreamsMetadata metadata) => metadata.Topics.Values.SelectMany(
         topic => Enumerable.Range(0, topic.Partitions.Length)
             .Where(i => topic.Partitions[i].InSync.IsEmpty && EligibleReplicas.NeedsLongestLog(topic.Partitions[i], metadata.IsAlive))
+            .Where(i => !HasMovedAway(topic, i))
             .Select(i => ElectLongest(metadata, topic, i))
             .OfType<StreamsCommand>());
+
+    /// <summary>
+    /// Whether a replica of a partition without a leader has handed it to other brokers. The metadata is then from before that move, as
+    /// after a restore, and all the replicas that it names may be outdated.
+    /// </summary>
+    public bool HasMovedAway(Topic topic, int index)
+    {
+        PartitionState state = topic.Partitions[index];
+        var id = new PartitionId(topic.Id, index);
+        return (state.IsMoving ? state.Before : state.Replicas)
+            .Any(broker => _reports.GetValueOrDefault(broker)?.LogEnds[id].Any(static end => end.WasReassigned) == true);
+    }
 
     private sealed record Report(long Epoch, IReadOnlyList<BrokerFault> Faults, ILookup<PartitionId, LogEnd> LogEnds)
     {

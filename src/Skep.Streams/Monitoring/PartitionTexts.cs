@@ -8,13 +8,20 @@ namespace Skep.Streams.Monitoring;
 internal static class PartitionTexts
 {
     /// <summary>The rest of a sentence that begins with the partition.</summary>
-    public static string Of(StreamsMetadata metadata, Topic topic, int index)
+    public static string Of(StreamsMetadata metadata, Topic topic, int index, bool hasMovedAway)
     {
         PartitionState state = topic.Partitions[index];
         if (state.Leader == PartitionState.NoLeader && topic.IsReplaced)
         {
             return "has no leader. A restore has replaced this topic, so unless you need its earlier records, delete it: "
                 + $"swarmctl streams delete {topic.Name}";
+        }
+
+        if (state.Leader == PartitionState.NoLeader && hasMovedAway)
+        {
+            return "has no leader: it was reassigned after the state that the cluster was recovered from, so other brokers may have later "
+                + "records. Start them. Assign it to every broker that may have it with swarmctl streams reassign, and only then elect the "
+                + $"longest log: swarmctl streams elect {topic.Name} --partition {index} --unclean";
         }
 
         if (state.Leader == PartitionState.NoLeader)

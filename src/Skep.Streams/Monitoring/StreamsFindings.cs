@@ -27,6 +27,9 @@ internal sealed class StreamsFindings(
     /// <summary>Returns a node by its ID; null if it is not in the cluster.</summary>
     public Func<string, Node?> FindNode { get; init; } = static _ => new();
 
+    /// <summary>Whether a partition without a leader has moved to brokers that the metadata does not name.</summary>
+    public Func<Topic, int, bool> HasMovedAway { get; init; } = static (_, _) => false;
+
     /// <summary>The counts of the whole cluster, and a few findings of each kind.</summary>
     public StreamsStatus OfCluster()
     {
@@ -189,11 +192,13 @@ internal sealed class StreamsFindings(
                 PartitionHealth.UnderMinInSync => "under_min_isr",
                 _ => "under_replicated",
             },
-            () => $"Partition {p.Index}{(namesTopic ? $" of {p.Topic.Name}" : "")} {PartitionTexts.Of(metadata, p.Topic, p.Index)}")
+            () => $"Partition {p.Index}{(namesTopic ? $" of {p.Topic.Name}" : "")} {Describe(p.Topic, p.Index)}")
         {
             Topic = p.Topic,
             Partition = p.Index,
         });
+
+    private string Describe(Topic topic, int index) => PartitionTexts.Of(metadata, topic, index, HasMovedAway(topic, index));
 
     private sealed record Found(string Kind, Func<string> Text)
     {

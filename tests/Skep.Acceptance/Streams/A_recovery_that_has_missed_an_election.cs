@@ -38,18 +38,49 @@ public sealed class A_recovery_that_has_missed_an_election
         await FailOverAndStopAllAsync(c, managers[0]);
 
         managers[0].Start("--force-new-cluster");
-        await UntilWhySaysAsync(c, "with a new state directory and its previous --streams-dir");
-        string token = await c.WorkerTokenAsync();
-        foreach (Daemon lost in managers[1..])
-        {
-            c.Join($"new-{lost.Name}", token, [.. Brokers.Flags(), "--streams-dir", Path.Combine(lost.StateDirectory, "streams")]);
-        }
+        await RejoinAsync(c, managers[1..]);
 
         await AssertNothingIsLostAsync(c);
     }
 
-    // The first replica leads.
-    private static async Task CreateTopicAsync(SkepCluster c, Daemon[] replicas)
+    [Fact]
+    public async Task Waits_for_the_operator_if_the_partition_has_moved_to_other_brokers()
+    {
+        await using SkepCluster c = await Brokers.StartAsync(3);
+        Daemon[] managers = [.. c.Daemons];
+        await CreateTopicAsync(c, managers[..2]);
+        string successor = await IdsOfAsync(c, managers[2]), all = await IdsOfAsync(c, managers);
+        await c.CaughtUpAsync();
+        await managers[0].KillAsync();
+        await UntilWhySaysAsync(c, "has an out-of-sync replica");
+        await Brokers.OkAsync(c, "reassign", Topic, "--to", successor);
+        await Wait.Until(
+            "the other former replica is deleted",
+            () => Task.FromResult(managers[1].Log.Contains($"{Topic}-0, were reassigned", StringComparison.Ordinal)),
+            c.LogsAsync);
+        await Brokers.ProduceAsync(c, Topic, ["after the election"]);
+        await Task.WhenAll(managers[1..].Select(static daemon => daemon.KillAsync()));
+
+        managers[0].Start("--force-new-cluster");
+        await RejoinAsync(c, managers[1..]);
+        await UntilWhySaysAsync(c, "Assign it to every broker that may have it");
+        await Wait.Until("it is assigned", async () => (await Brokers.CtlAsync(c, null, "reassign", Topic, "--to", all)).Exit == 0);
+        await Brokers.OkAsync(c, "elect", Topic, "--partition", "0", "--unclean");
+
+        await AssertNothingIsLostAsync(c);
+    }
+
+    private static async Task RejoinAsync(SkepCluster c, Daemon[] formerManagers)
+    {
+        await UntilWhySaysAsync(c, "with a new state directory and its previous --streams-dir");
+        string token = await c.WorkerTokenAsync();
+        foreach (Daemon lost in formerManagers)
+        {
+            c.Join($"new-{lost.Name}", token, [.. Brokers.Flags(), "--streams-dir", Path.Combine(lost.StateDirectory, "streams")]);
+        }
+    }
+
+    private static async Task<string> IdsOfAsync(SkepCluster c, params Daemon[] replicas)
     {
         string[] brokers = (await Brokers.OkAsync(c, "brokers")).Split('\n');
         List<string> ids = [];
@@ -58,8 +89,14 @@ public sealed class A_recovery_that_has_missed_an_election
             string node = (await c.NodeAsync(replica.Name)).Id;
             ids.Add(brokers.Single(line => line.Contains(node, StringComparison.Ordinal)).Split(' ')[0]);
         }
-        await Brokers.OkAsync(c, "create", Topic, "--replicas", "3");
-        await Brokers.OkAsync(c, "reassign", Topic, "--to", string.Join(',', ids));
+        return string.Join(',', ids);
+    }
+
+    // The first replica leads.
+    private static async Task CreateTopicAsync(SkepCluster c, Daemon[] replicas)
+    {
+        await Brokers.OkAsync(c, "create", Topic, "--replicas", $"{replicas.Length}");
+        await Brokers.OkAsync(c, "reassign", Topic, "--to", await IdsOfAsync(c, replicas));
         await UntilWhySaysAsync(c, "all replicas are in sync");
         await Brokers.OkAsync(c, "elect", Topic);
         await Brokers.ProduceAsync(c, Topic, ["before the election"]);

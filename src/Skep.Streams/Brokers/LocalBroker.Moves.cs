@@ -18,6 +18,32 @@ internal sealed partial class LocalBroker
         now.Find(id.Topic) is { } topic && !ReferenceEquals(before.Find(id.Topic), topic) && id.Index < topic.Partitions.Length
         && topic.Partitions[id.Index] is { Leader: not PartitionState.NoLeader } state && state.Replicas.Contains(Self!.Id))]);
 
+    // This comes before the replicas learn the state, so that a leader has stored a move before its target can be in sync.
+    private void NoteMoves(StreamsMetadata before, StreamsMetadata now)
+    {
+        foreach (Topic topic in now.Topics.Values.Where(topic => !ReferenceEquals(before.Find(topic.Id), topic)))
+        {
+            for (int i = 0; i < topic.Partitions.Length; i++)
+            {
+                (PartitionId id, PartitionState state) = (new(topic.Id, i), topic.Partitions[i]);
+                bool takesPart = state.IsMoving && state.Replicas.Contains(Self!.Id);
+                if (!state.IsRecovering && (takesPart || !_directory.Moves.ReplicasOf(id).IsEmpty))
+                {
+                    _directory.Moves.Set(id, state.Replicas);
+                }
+            }
+        }
+
+        _directory.Moves.Save();
+    }
+
+    // Skep 0.3.0 has stored only the replicas that it deleted.
+    private bool KnowsLaterMove(PartitionId id, PartitionState state)
+    {
+        IEnumerable<int> added = _directory.Moves.ReplicasOf(id).Except(state.IsMoving ? state.Before : state.Replicas);
+        return state.IsRecovering && (added.Any() || _directory.GivenAway.Contains(id));
+    }
+
     // Delete replicas that were reassigned. States from before this broker's start never get here, and outdated ones are skipped, so no
     // other broker needs these records.
     private void DeleteReassigned(StreamsMetadata before, StreamsMetadata now)

@@ -243,6 +243,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     {
         StreamsMetadata before = _hasLeftovers ? StreamsMetadata.Empty : Metadata;
         TakeBack(before, metadata);
+        NoteMoves(before, metadata);
         foreach (Topic topic in metadata.Topics.Values)
         {
             if (!ReferenceEquals(before.Find(topic.Id), topic))
@@ -368,6 +369,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
     {
         Leave(id);
         _directory.GivenAway.Remove([id]);
+        _directory.Moves.Remove(id);
         _directory.Delete(id);
     }
 

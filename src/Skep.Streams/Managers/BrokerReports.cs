@@ -71,13 +71,11 @@ internal sealed class BrokerReports
     public IEnumerable<StreamsCommand> DueElections(StreamsMetadata metadata) => metadata.Topics.Values.SelectMany(
         topic => Enumerable.Range(0, topic.Partitions.Length)
             .Where(i => topic.Partitions[i].InSync.IsEmpty && EligibleReplicas.NeedsLongestLog(topic.Partitions[i], metadata.IsAlive))
-            .Where(i => !HasMovedAway(topic, i))
-            .Select(i => ElectLongest(metadata, topic, i))
+            .Select(i => topic.Partitions[i].IsRecovering ? ElectAfterRecovery(metadata, topic, i) : ElectLongest(metadata, topic, i))
             .OfType<StreamsCommand>());
 
     /// <summary>
-    /// Whether a replica of a partition without a leader has handed it to other brokers. The metadata is then from before that move, as
-    /// after a restore, and all the replicas that it names may be outdated.
+    /// Whether a replica knows of a reassignment that the recovered metadata lacks. All the replicas that it names may then be outdated.
     /// </summary>
     public bool HasMovedAway(Topic topic, int index)
     {
@@ -85,6 +83,26 @@ internal sealed class BrokerReports
         var id = new PartitionId(topic.Id, index);
         return (state.IsMoving ? state.Before : state.Replicas)
             .Any(broker => _reports.GetValueOrDefault(broker)?.LogEnds[id].Any(static end => end.WasReassigned) == true);
+    }
+
+    private StreamsCommand? ElectAfterRecovery(StreamsMetadata metadata, Topic topic, int index)
+    {
+        // The command comes first: once there is one, every replica has reported what it knows of moves.
+        StreamsCommand? election = ElectLongest(metadata, topic, index);
+        if (election is null || HasMovedAway(topic, index))
+        {
+            return null;
+        }
+
+        PartitionState state = topic.Partitions[index];
+        bool mayHaveLostTail = topic.Settings.Log.IsLazy
+            || state.Replicas.Any(broker => !state.Suspect.Contains(broker) || FaultsOf(broker)?.Any(static f => !f.IsResolved) != false);
+        if (!mayHaveLostTail)
+        {
+            election.Elect.MinNextOffset = 0;
+        }
+
+        return election;
     }
 
     private sealed record Report(long Epoch, IReadOnlyList<BrokerFault> Faults, ILookup<PartitionId, LogEnd> LogEnds)

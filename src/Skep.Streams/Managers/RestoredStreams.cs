@@ -60,11 +60,13 @@ public static class RestoredStreams
         ];
     }
 
-    // An in-sync replica of the backup may have fallen behind since. If it led, the others would truncate acknowledged records.
+    // An in-sync replica of the backup may have fallen behind since. If it led, the others would truncate acknowledged records. Even
+    // a single replica must first report whether others were added.
     private static void RequireLongestLog(PartitionInfo partition)
     {
         bool awaitsOperator = partition is { InSync.Count: 0, Eligible.Count: 0, Suspect.Count: 0 };
-        if (partition.Replicas.Count > 1 && !awaitsOperator)
+        partition.RecoveredEpoch = partition.LeaderEpoch;
+        if (!awaitsOperator)
         {
             partition.InSync.Clear();
             partition.Suspect.Clear();

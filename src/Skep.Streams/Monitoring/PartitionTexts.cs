@@ -67,7 +67,7 @@ internal static class PartitionTexts
 
     private static string WhenSuspectsAreUp(StreamsMetadata metadata, PartitionState state)
     {
-        int[] down = [.. state.Suspect.Where(r => !metadata.IsAlive(r))];
+        int[] down = [.. EligibleReplicas.Awaited(state).Where(r => !metadata.IsAlive(r))];
         int[] removed = [.. down.Where(r => IsRemoved(metadata, r))];
         int[] startable = [.. down.Except(removed)];
         List<string> steps = [];
@@ -89,7 +89,11 @@ internal static class PartitionTexts
             ? "There is no other replica. If that machine is lost, restore a backup with swarmctl streams restore --replace. Without a "
                 + "backup, assign the partition to another broker with swarmctl streams reassign, and start it empty: "
                 + $"swarmctl streams elect {topic.Name} --partition {index} --unclean"
-            : Unclean(metadata, topic, index) + IfLost(metadata, topic, index);
+            : Unclean(metadata, topic, index) + IfReassigned(topic.Partitions[index]) + IfLost(metadata, topic, index);
+
+    private static string IfReassigned(PartitionState state) => state.IsRecovering
+        ? ". If it may have been reassigned since the recovered state, first assign it to every broker that may have it"
+        : "";
 
     private static string Unclean(StreamsMetadata metadata, Topic topic, int index) =>
         $"As a last resort, {(NeedsStart(metadata, topic.Partitions[index]) ? "start any broker with a replica, and " : "")}elect "

@@ -24,6 +24,7 @@ internal sealed class DataDirectory : IDisposable
         _context = context;
         ReadIdentity(out bool isIdentityCorrupt);
         GivenAway = new GivenAway(Disk, Space, out bool isGivenAwayCorrupt);
+        Moves = new KnownMoves(Disk, Space);
         var recovery = new DataRecovery(context, hasServed: Epoch > 0);
         (DataCorruption corruption, string finding) = isIdentityCorrupt || isGivenAwayCorrupt
             ? (DataCorruption.Certain, $"the file {(isIdentityCorrupt ? IdentityFile : "given-away")} was corrupt")
@@ -77,6 +78,8 @@ internal sealed class DataDirectory : IDisposable
 
     /// <summary>The partitions that were reassigned to other brokers.</summary>
     public GivenAway GivenAway { get; }
+
+    public KnownMoves Moves { get; }
 
     /// <summary>The partitions of which there is a log.</summary>
     public ICollection<PartitionLog> Logs => _logs.Values;

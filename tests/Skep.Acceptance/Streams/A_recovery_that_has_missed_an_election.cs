@@ -1,9 +1,11 @@
+using System.Text.RegularExpressions;
+
 namespace Skep.Acceptance.Streams;
 
 /// <summary>The recovered metadata names a former leader of the partition, which lacks an acknowledged record.</summary>
 public sealed class A_recovery_that_has_missed_an_election
 {
-    private const string Topic = "orders";
+    private const string Topic = "orders", HasMoved = "Assign it to every broker that may have it";
 
     [Fact]
     public async Task Waits_for_the_longest_log_after_a_restore()
@@ -13,13 +15,11 @@ public sealed class A_recovery_that_has_missed_an_election
         await Brokers.ServeAsync(c, 4);
         Daemon[] workers = [.. c.Daemons.Skip(1)];
         await CreateTopicAsync(c, workers);
-        string backup = Path.Combine(c.Directory, "backup"), passphrase = backup + ".passphrase";
-        await File.WriteAllTextAsync(passphrase, "correct horse\n", TestContext.Current.CancellationToken);
-        await c.OkAsync("cluster", "backup", backup, "--passphrase-file", passphrase);
+        string[] restore = await BackUpAsync(c);
         await FailOverAndStopAllAsync(c, workers[0]);
 
         Directory.Delete(c.Manager.StateDirectory, recursive: true);
-        c.Manager.Start("--restore", backup, "--restore-passphrase-file", passphrase);
+        c.Manager.Start(restore);
         workers[0].Start();
         await UntilWhySaysAsync(c, "once all of them are up: start the brokers");
         workers[1].Start();
@@ -49,7 +49,7 @@ public sealed class A_recovery_that_has_missed_an_election
         await using SkepCluster c = await Brokers.StartAsync(3);
         Daemon[] managers = [.. c.Daemons];
         await CreateTopicAsync(c, managers[..2]);
-        string successor = await IdsOfAsync(c, managers[2]), all = await IdsOfAsync(c, managers);
+        string successor = await IdsOfAsync(c, managers[2]);
         await c.CaughtUpAsync();
         await managers[0].KillAsync();
         await UntilWhySaysAsync(c, "has an out-of-sync replica");
@@ -63,11 +63,55 @@ public sealed class A_recovery_that_has_missed_an_election
 
         managers[0].Start("--force-new-cluster");
         await RejoinAsync(c, managers[1..]);
-        await UntilWhySaysAsync(c, "Assign it to every broker that may have it");
-        await Wait.Until("it is assigned", async () => (await Brokers.CtlAsync(c, null, "reassign", Topic, "--to", all)).Exit == 0);
-        await Brokers.OkAsync(c, "elect", Topic, "--partition", "0", "--unclean");
+        await AssignAndElectAsync(c);
 
         await AssertNothingIsLostAsync(c);
+    }
+
+    [Fact]
+    public async Task Waits_for_the_operator_if_replicas_were_added_after_the_backup()
+    {
+        Programs.Need();
+        await using SkepCluster c = await SkepCluster.StartManagersAsync(1, workers: 2, Brokers.Flags, Programs.Swarmd);
+        await Brokers.ServeAsync(c, 3);
+        Daemon[] workers = [.. c.Daemons.Skip(1)];
+        await CreateTopicAsync(c, workers[..1]);
+        string[] restore = await BackUpAsync(c);
+        await Brokers.OkAsync(c, "reassign", Topic, "--to", await IdsOfAsync(c, workers));
+        await UntilWhySaysAsync(c, "all replicas are in sync");
+        await FailOverAndStopAllAsync(c, workers[0]);
+
+        Directory.Delete(c.Manager.StateDirectory, recursive: true);
+        c.Manager.Start(restore);
+        workers[0].Start();
+        await UntilWhySaysAsync(c, HasMoved);
+        workers[1].Start();
+        await AssignAndElectAsync(c);
+
+        await AssertNothingIsLostAsync(c);
+    }
+
+    // Returns the flags that restore it.
+    private static async Task<string[]> BackUpAsync(SkepCluster c)
+    {
+        string backup = Path.Combine(c.Directory, "backup"), passphrase = backup + ".passphrase";
+        await File.WriteAllTextAsync(passphrase, "correct horse\n", TestContext.Current.CancellationToken);
+        await c.OkAsync("cluster", "backup", backup, "--passphrase-file", passphrase);
+        return ["--restore", backup, "--restore-passphrase-file", passphrase];
+    }
+
+    private static async Task AssignAndElectAsync(SkepCluster c)
+    {
+        await UntilWhySaysAsync(c, HasMoved);
+        string[] ready = [];
+        await Wait.Until("three brokers are ready", async () =>
+        {
+            string listed = (await Brokers.CtlAsync(c, null, "brokers")).Output;
+            ready = [.. Regex.Matches(listed, @"(?m)^(\d+) +\S+ +ready").Select(static row => row.Groups[1].Value)];
+            return ready.Length == 3;
+        });
+        await Brokers.OkAsync(c, "reassign", Topic, "--to", string.Join(',', ready));
+        await Brokers.OkAsync(c, "elect", Topic, "--partition", "0", "--unclean");
     }
 
     private static async Task RejoinAsync(SkepCluster c, Daemon[] formerManagers)

@@ -62,14 +62,17 @@ public sealed class Partitions_after_a_cluster_restore
     }
 
     [Fact]
-    public void Need_no_comparison_with_one_replica()
+    public void Wait_for_the_report_of_a_replica_that_starts_without_its_records()
     {
-        _managers.Create("a", 1, [2]);
+        _managers.Create("a", 1, [1, 2]);
         _managers.Restore();
+        Start(1);
 
-        Start(2);
+        _managers.Start("node 2", directory: 9);
+        Assert.False(ElectsLongestLog);
 
-        Assert.Equal(2, _managers.Partition(1).Leader);
+        _managers.Serve(2);
+        Assert.True(ElectsLongestLog);
     }
 
     private void Start(int broker)

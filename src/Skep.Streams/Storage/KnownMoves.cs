@@ -1,0 +1,88 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Skep.Kafka;
+using Skep.Linux;
+
+namespace Skep.Streams.Storage;
+
+/// <summary>
+/// The latest replicas of each partition whose reassignment this broker took part in. After a recovery of the cluster, they show whether
+/// the managers' assignment is outdated. Every reassignment needs a leader, so at least one of its former replicas knows of it.
+/// </summary>
+internal sealed class KnownMoves
+{
+    private const string Name = "moves";
+
+    private readonly IDisk _disk;
+    private readonly DiskSpace _space;
+    private readonly ConcurrentDictionary<PartitionId, ImmutableArray<int>> _replicas = [];
+    private bool _isSaved = true;
+
+    /// <exception cref="InvalidDataException">The file is of a later version.</exception>
+    public KnownMoves(IDisk disk, DiskSpace space)
+    {
+        (_disk, _space) = (disk, space);
+
+        // No record depends on this file, so a corrupt one is replaced at the next move.
+        if (disk.ReadMetadata(Name, out _) is not { } content)
+        {
+            return;
+        }
+
+        var reader = new KafkaReader(content);
+        for (int left = reader.Int32(); left > 0; left--)
+        {
+            var partition = new PartitionId(reader.Uuid(), reader.Int32());
+            int[] replicas = new int[reader.Int32()];
+            for (int i = 0; i < replicas.Length; i++)
+            {
+                replicas[i] = reader.Int32();
+            }
+
+            _replicas[partition] = [.. replicas];
+        }
+    }
+
+    /// <summary>Empty if the partition has not moved.</summary>
+    public ImmutableArray<int> ReplicasOf(PartitionId partition) => _replicas.GetValueOrDefault(partition, []);
+
+    public void Set(PartitionId partition, ImmutableArray<int> replicas)
+    {
+        _isSaved &= ReplicasOf(partition).SequenceEqual(replicas);
+        _replicas[partition] = replicas;
+    }
+
+    public void Remove(PartitionId partition) => _isSaved &= !_replicas.TryRemove(partition, out _);
+
+    /// <summary>Writes the changes. On a full disk, the next call tries again.</summary>
+    public void Save()
+    {
+        if (_isSaved)
+        {
+            return;
+        }
+
+        var writer = new KafkaWriter();
+        writer.Int32(_replicas.Count);
+        foreach ((PartitionId partition, ImmutableArray<int> replicas) in _replicas)
+        {
+            writer.Uuid(partition.Topic);
+            writer.Int32(partition.Index);
+            writer.Int32(replicas.Length);
+            foreach (int broker in replicas)
+            {
+                writer.Int32(broker);
+            }
+        }
+
+        try
+        {
+            _disk.WriteMetadata(Name, writer, _space);
+            _isSaved = true;
+        }
+        catch (DiskException e) when (e.IsFull)
+        {
+            _isSaved = false;
+        }
+    }
+}

@@ -98,7 +98,8 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
             RestoredCluster restored = options.RestoreAsNew
                 ? RestoredCluster.AsNew(content, header.Index, nodeId, time, ClonedCluster.SuspendSideEffects)
                 : RestoredCluster.Same(content, header.Index, nodeId, time.GetUtcNow());
-            SeededGroup[] groups = [znodes.Group, .. services.Streams is { } streams ? RestoredStreams.Groups(streams) : []];
+            TimeSpan age = time.GetUtcNow() - TakenAt(header);
+            SeededGroup[] groups = [znodes.Group, .. services.Streams is { } streams ? RestoredStreams.Groups(streams, age) : []];
             byte[]? unlockKey = await WriteAsync(header, restored, groups, ct);
             LogResult(header, restored);
             LogResult(header, znodes);

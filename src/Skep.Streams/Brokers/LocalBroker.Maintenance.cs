@@ -280,7 +280,7 @@ internal sealed partial class LocalBroker
             if (replica.EndWithoutLeader is { } end)
             {
                 end.Partition = Key(replica.Id);
-                end.WasReassigned = replica.State is { } state && KnowsLaterMove(replica.Id, state);
+                end.WasReassigned = replica.State is { } state && WasReassigned(replica.Id, state);
                 report.LogEnds.Add(end);
             }
         }

@@ -26,8 +26,8 @@ internal sealed partial class LocalBroker
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
                 (PartitionId id, PartitionState state) = (new(topic.Id, i), topic.Partitions[i]);
-                bool takesPart = state.IsMoving && state.Replicas.Contains(Self!.Id);
-                if (!state.IsRecovering && (takesPart || !_directory.Moves.ReplicasOf(id).IsEmpty))
+                bool hasMoved = state.IsMoving || _directory.Moves.Contains(id);
+                if (hasMoved && !state.IsRecovering && state.Replicas.Contains(Self!.Id))
                 {
                     _directory.Moves.Set(id, state.Replicas);
                 }
@@ -37,12 +37,8 @@ internal sealed partial class LocalBroker
         _directory.Moves.Save();
     }
 
-    // Skep 0.3.0 has stored only the replicas that it deleted.
-    private bool KnowsLaterMove(PartitionId id, PartitionState state)
-    {
-        IEnumerable<int> added = _directory.Moves.ReplicasOf(id).Except(state.IsMoving ? state.Before : state.Replicas);
-        return state.IsRecovering && (added.Any() || _directory.GivenAway.Contains(id));
-    }
+    private bool WasReassigned(PartitionId id, PartitionState state) =>
+        state.IsRecovering && (_directory.GivenAway.Contains(id) || _directory.Moves.MayHaveOtherReplicas(id, state.Recovered));
 
     // Delete replicas that were reassigned. States from before this broker's start never get here, and outdated ones are skipped, so no
     // other broker needs these records.

@@ -77,26 +77,19 @@ internal sealed class BrokerReports
     /// <summary>
     /// Whether a replica knows of a reassignment that the recovered metadata lacks. All the replicas that it names may then be outdated.
     /// </summary>
-    public bool HasMovedAway(Topic topic, int index)
-    {
-        PartitionState state = topic.Partitions[index];
-        var id = new PartitionId(topic.Id, index);
-        return (state.IsMoving ? state.Before : state.Replicas)
-            .Any(broker => _reports.GetValueOrDefault(broker)?.LogEnds[id].Any(static end => end.WasReassigned) == true);
-    }
+    public bool WasReassigned(Topic topic, int index) => topic.Partitions[index].Recovered.Any(
+        broker => _reports.GetValueOrDefault(broker)?.LogEnds[new(topic.Id, index)].Any(static end => end.WasReassigned) == true);
 
     private StreamsCommand? ElectAfterRecovery(StreamsMetadata metadata, Topic topic, int index)
     {
-        // The command comes first: once there is one, every replica has reported what it knows of moves.
+        // Reports arrive concurrently. Only when there is an election has every replica reported, so the moves are checked after that.
         StreamsCommand? election = ElectLongest(metadata, topic, index);
-        if (election is null || HasMovedAway(topic, index))
+        if (election is null || WasReassigned(topic, index))
         {
             return null;
         }
 
-        PartitionState state = topic.Partitions[index];
-        bool mayHaveLostTail = topic.Settings.Log.IsLazy
-            || state.Replicas.Any(broker => !state.Suspect.Contains(broker) || FaultsOf(broker)?.Any(static f => !f.IsResolved) != false);
+        bool mayHaveLostTail = topic.Settings.Log.IsLazy || !topic.Partitions[index].Recovered.All(HasNoFault);
         if (!mayHaveLostTail)
         {
             election.Elect.MinNextOffset = 0;
@@ -104,6 +97,8 @@ internal sealed class BrokerReports
 
         return election;
     }
+
+    private bool HasNoFault(int broker) => FaultsOf(broker) is { } faults && faults.All(static fault => fault.IsResolved);
 
     private sealed record Report(long Epoch, IReadOnlyList<BrokerFault> Faults, ILookup<PartitionId, LogEnd> LogEnds)
     {

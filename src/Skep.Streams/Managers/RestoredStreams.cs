@@ -16,10 +16,15 @@ public static class RestoredStreams
 {
     private const int Ahead = 1_000_000;
 
+    // Leader epochs have 31 bits.
+    private const int MaxAgeSeconds = 50_000_000;
+
     /// <summary>The groups that the restored manager begins with.</summary>
     /// <param name="backup">Modified in place.</param>
-    public static IReadOnlyList<SeededGroup> Groups(StreamsBackup backup)
+    /// <param name="age">Of the backup. An earlier restore of it may have had that long to elect leaders.</param>
+    public static IReadOnlyList<SeededGroup> Groups(StreamsBackup backup, TimeSpan age = default)
     {
+        int leaderEpochsAhead = Ahead + (int)Math.Clamp(age.TotalSeconds, 0, MaxAgeSeconds);
         bool canCompareLogs = backup.Records.Any(static record => record.Level >= StreamsLevel.Second);
         foreach (StreamsRecord record in backup.Records)
         {
@@ -30,7 +35,7 @@ public static class RestoredStreams
                     break;
                 case StreamsRecord.RecordOneofCase.Partition:
                     record.Partition.Leader = PartitionState.NoLeader;
-                    record.Partition.LeaderEpoch += Ahead;
+                    record.Partition.LeaderEpoch += leaderEpochsAhead;
                     record.Partition.Version += Ahead;
                     record.Partition.Left.Clear(); // what a broker has may be newer than this
                     if (canCompareLogs)
@@ -65,7 +70,8 @@ public static class RestoredStreams
     private static void RequireLongestLog(PartitionInfo partition)
     {
         bool awaitsOperator = partition is { InSync.Count: 0, Eligible.Count: 0, Suspect.Count: 0 };
-        partition.RecoveredEpoch = partition.LeaderEpoch;
+        partition.Recovered.Clear();
+        partition.Recovered.AddRange(partition.Replicas);
         if (!awaitsOperator)
         {
             partition.InSync.Clear();

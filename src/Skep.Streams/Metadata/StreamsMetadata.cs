@@ -252,7 +252,7 @@ internal sealed record StreamsMetadata
             Eligible = [.. info.Eligible],
             Suspect = [.. info.Suspect],
             MinNextOffset = info.MinNextOffset,
-            RecoveredEpoch = info.RecoveredEpoch,
+            Recovered = [.. info.Recovered],
         };
         if (info.Index == partitions.Count)
         {

@@ -8,7 +8,7 @@ namespace Skep.Streams.Monitoring;
 internal static class PartitionTexts
 {
     /// <summary>The rest of a sentence that begins with the partition.</summary>
-    public static string Of(StreamsMetadata metadata, Topic topic, int index, bool hasMovedAway)
+    public static string Of(StreamsMetadata metadata, Topic topic, int index, bool wasReassigned)
     {
         PartitionState state = topic.Partitions[index];
         if (state.Leader == PartitionState.NoLeader && topic.IsReplaced)
@@ -17,7 +17,7 @@ internal static class PartitionTexts
                 + $"swarmctl streams delete {topic.Name}";
         }
 
-        if (state.Leader == PartitionState.NoLeader && hasMovedAway)
+        if (state.Leader == PartitionState.NoLeader && wasReassigned)
         {
             return "has no leader: it was reassigned after the state that the cluster was recovered from, so other brokers may have later "
                 + "records. Start them. Assign it to every broker that may have it with swarmctl streams reassign, and only then elect the "
@@ -60,6 +60,11 @@ internal static class PartitionTexts
             [var only] => $"only broker {only} is known to have all acknowledged records, and it is down. Start it.",
             [_, ..] => $"{Brokers(complete)} have all acknowledged records, and they are down. Start any one of them.",
             _ when state.Suspect.IsEmpty => "the last in-sync replica came back without its data, so no replica is known to be complete.",
+            _ when EligibleReplicas.EmptyAfterRecovery(state).ToArray() is [_, ..] empty =>
+                $"{Brokers(empty)} came back without its records after the cluster was recovered, so no replica is known to be complete.",
+            _ when state.IsRecovering =>
+                $"the cluster was recovered, so the replica with the longest log is elected {WhenSuspectsAreUp(metadata, state)} "
+                + "Keep the old state directory of a former manager: by default, the records are in its directory streams.",
             _ => $"{Brokers([.. state.Suspect])} may have lost the last records. The one with the longest log is elected "
                 + WhenSuspectsAreUp(metadata, state),
         };
@@ -67,7 +72,7 @@ internal static class PartitionTexts
 
     private static string WhenSuspectsAreUp(StreamsMetadata metadata, PartitionState state)
     {
-        int[] down = [.. EligibleReplicas.Awaited(state).Where(r => !metadata.IsAlive(r))];
+        int[] down = [.. state.Suspect.Where(r => !metadata.IsAlive(r))];
         int[] removed = [.. down.Where(r => IsRemoved(metadata, r))];
         int[] startable = [.. down.Except(removed)];
         List<string> steps = [];

@@ -28,7 +28,7 @@ internal sealed class StreamsFindings(
     public Func<string, Node?> FindNode { get; init; } = static _ => new();
 
     /// <summary>Whether a partition without a leader has moved to brokers that the metadata does not name.</summary>
-    public Func<Topic, int, bool> HasMovedAway { get; init; } = static (_, _) => false;
+    public Func<Topic, int, bool> WasReassigned { get; init; } = static (_, _) => false;
 
     /// <summary>The counts of the whole cluster, and a few findings of each kind.</summary>
     public StreamsStatus OfCluster()
@@ -198,7 +198,7 @@ internal sealed class StreamsFindings(
             Partition = p.Index,
         });
 
-    private string Describe(Topic topic, int index) => PartitionTexts.Of(metadata, topic, index, HasMovedAway(topic, index));
+    private string Describe(Topic topic, int index) => PartitionTexts.Of(metadata, topic, index, WasReassigned(topic, index));
 
     private sealed record Found(string Kind, Func<string> Text)
     {

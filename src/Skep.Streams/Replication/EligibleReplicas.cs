@@ -37,10 +37,11 @@ internal static class EligibleReplicas
     /// Whether only suspect replicas are left, and all of them are alive. No better replica can return then, so the longest log leads.
     /// </summary>
     public static bool NeedsLongestLog(PartitionState state, Func<int, bool> isAlive) =>
-        state is { InSync.IsEmpty: true, Eligible.IsEmpty: true, Suspect.IsEmpty: false } && Awaited(state).All(isAlive);
+        state is { InSync.IsEmpty: true, Eligible.IsEmpty: true, Suspect.IsEmpty: false } && state.Suspect.All(isAlive)
+        && !EmptyAfterRecovery(state).Any();
 
-    /// <summary>The brokers that this election needs. After a recovery, even one without records may know of a later move.</summary>
-    public static ImmutableArray<int> Awaited(PartitionState state) => state.IsRecovering ? state.Replicas : state.Suspect;
+    /// <summary>The replicas that came back without their records. The partition may have moved from them to other brokers.</summary>
+    public static IEnumerable<int> EmptyAfterRecovery(PartitionState state) => state.Recovered.Except(state.Suspect);
 
     private static PartitionState Track(PartitionState before, PartitionState after, int minInSync, int? unsound, bool isSuspect)
     {

@@ -44,11 +44,11 @@ public sealed record PartitionState(
     /// <summary>Replicas that would be eligible, had they not restarted with a log that may have lost its last records.</summary>
     public ImmutableArray<int> Suspect { get; init; } = [];
 
-    /// <summary>The leader epoch that the latest restore or forced recovery of the cluster gave the partition; 0 for none.</summary>
-    public int RecoveredEpoch { get; init; }
+    /// <summary>The replicas at a restore or forced recovery of the cluster. They are stored until the partition has a leader.</summary>
+    public ImmutableArray<int> Recovered { get; init; } = [];
 
     /// <summary>Whether it has had no leader since that recovery, so that this state may be older than the replicas' logs.</summary>
-    public bool IsRecovering => RecoveredEpoch > 0 && RecoveredEpoch == LeaderEpoch;
+    public bool IsRecovering => Leader == NoLeader && !Recovered.IsEmpty;
 
     /// <summary>Whether a move is in progress.</summary>
     public bool IsMoving => !Target.IsEmpty;

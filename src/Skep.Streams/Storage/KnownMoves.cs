@@ -7,7 +7,7 @@ namespace Skep.Streams.Storage;
 
 /// <summary>
 /// The latest replicas of each partition whose reassignment this broker took part in. After a recovery of the cluster, they show whether
-/// the managers' assignment is outdated. Every reassignment needs a leader, so at least one of its former replicas knows of it.
+/// the managers' assignment is outdated. A reassignment copies from a leader, so one of the former replicas knows of it.
 /// </summary>
 internal sealed class KnownMoves
 {
@@ -16,15 +16,14 @@ internal sealed class KnownMoves
     private readonly IDisk _disk;
     private readonly DiskSpace _space;
     private readonly ConcurrentDictionary<PartitionId, ImmutableArray<int>> _replicas = [];
+    private readonly bool _wasCorrupt;
     private bool _isSaved = true;
 
     /// <exception cref="InvalidDataException">The file is of a later version.</exception>
     public KnownMoves(IDisk disk, DiskSpace space)
     {
         (_disk, _space) = (disk, space);
-
-        // No record depends on this file, so a corrupt one is replaced at the next move.
-        if (disk.ReadMetadata(Name, out _) is not { } content)
+        if (disk.ReadMetadata(Name, out _wasCorrupt) is not { } content)
         {
             return;
         }
@@ -43,16 +42,26 @@ internal sealed class KnownMoves
         }
     }
 
-    /// <summary>Empty if the partition has not moved.</summary>
-    public ImmutableArray<int> ReplicasOf(PartitionId partition) => _replicas.GetValueOrDefault(partition, []);
+    public bool Contains(PartitionId partition) => _replicas.ContainsKey(partition);
+
+    /// <summary>Whether the partition was last seen on a broker besides these, or that knowledge is lost.</summary>
+    public bool MayHaveOtherReplicas(PartitionId partition, ImmutableArray<int> replicas) =>
+        _replicas.TryGetValue(partition, out ImmutableArray<int> known) ? known.Except(replicas).Any() : _wasCorrupt;
 
     public void Set(PartitionId partition, ImmutableArray<int> replicas)
     {
-        _isSaved &= ReplicasOf(partition).SequenceEqual(replicas);
-        _replicas[partition] = replicas;
+        if (!_replicas.GetValueOrDefault(partition, []).SequenceEqual(replicas))
+        {
+            _replicas[partition] = replicas;
+            _isSaved = false;
+        }
     }
 
-    public void Remove(PartitionId partition) => _isSaved &= !_replicas.TryRemove(partition, out _);
+    public void Remove(PartitionId partition)
+    {
+        bool wasKnown = _replicas.TryRemove(partition, out _);
+        _isSaved &= !wasKnown;
+    }
 
     /// <summary>Writes the changes. On a full disk, the next call tries again.</summary>
     public void Save()

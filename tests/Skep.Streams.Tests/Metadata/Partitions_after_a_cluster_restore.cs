@@ -62,17 +62,47 @@ public sealed class Partitions_after_a_cluster_restore
     }
 
     [Fact]
-    public void Wait_for_the_report_of_a_replica_that_starts_without_its_records()
+    public void Wait_for_the_operator_if_a_replica_is_empty_because_it_may_have_moved()
+    {
+        _managers.Create("a", 1, [1, 2]);
+        _managers.Restore();
+
+        Start(1);
+        _managers.Start("node 2", directory: 9);
+        _managers.Serve(2);
+
+        Assert.False(ElectsLongestLog);
+    }
+
+    [Fact]
+    public void Recover_until_an_election_even_if_a_reassignment_is_canceled()
     {
         _managers.Create("a", 1, [1, 2]);
         _managers.Restore();
         Start(1);
+        Start(3);
 
-        _managers.Start("node 2", directory: 9);
-        Assert.False(ElectsLongestLog);
+        _managers.Move(1, 1, 2, 3);
+        _managers.Move(1);
+        Assert.True(_managers.Partition(1).IsRecovering);
 
-        _managers.Serve(2);
-        Assert.True(ElectsLongestLog);
+        _managers.Elect(1, isUnclean: true);
+        Assert.Empty(_managers.Partition(1).Recovered);
+    }
+
+    [Fact]
+    public void Get_later_leader_epochs_from_a_later_restore_of_the_same_backup()
+    {
+        _managers.Create("a", 1, [1, 2]);
+
+        Assert.True(EpochAfter(TimeSpan.FromMinutes(11)) >= EpochAfter(TimeSpan.FromMinutes(1)) + 600);
+
+        int EpochAfter(TimeSpan age)
+        {
+            var backup = new StreamsBackup { Records = { _managers.State.ToRecords() } };
+            _ = RestoredStreams.Groups(backup, age);
+            return backup.Records.Single(static record => record.Partition is not null).Partition.LeaderEpoch;
+        }
     }
 
     private void Start(int broker)

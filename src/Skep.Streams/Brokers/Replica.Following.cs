@@ -114,7 +114,10 @@ internal sealed partial class Replica
                 return null;
             }
 
-            if (MayMissTombstones(leader))
+            // As a leader, it would make the others delete the records before its start.
+            bool lacksFirstRecords = _log.IsStartUncertain && Start > leader.LogStart && State?.InSync.Contains(_self!.Id) == false;
+            _log.IsStartUncertain = false;
+            if (lacksFirstRecords || MayMissTombstones(leader))
             {
                 _log.Restart(leader.LogStart);
                 return null;

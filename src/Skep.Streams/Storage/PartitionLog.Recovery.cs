@@ -20,6 +20,9 @@ internal sealed partial class PartitionLog
     // The synced offset according to the journal, and the epoch of the last record there if that was only in the segment file.
     private (long Offset, int? Epoch) _expected;
 
+    /// <summary>Whether a salvage took the first file that it found for the start. Earlier ones may be lost, not deleted.</summary>
+    public bool IsStartUncertain { get; set; }
+
     /// <summary>The files that belong to the log.</summary>
     public IEnumerable<string> FileNames => _segments.Concat(_patches).Select(s => s.FileName(Id))
         .SelectMany(static name => (string[])[name, LogSegment.IndexName(name)]).Concat(AbortedFileNames);
@@ -286,6 +289,7 @@ internal sealed partial class PartitionLog
         else if (End.Offset == 0 && onDisk.Count > 0 && skipsCorruption)
         {
             DropAll(onDisk.Min);
+            IsStartUncertain = true;
         }
 
         foreach (long baseOffset in onDisk.Where(b => b == End.Offset || (b > End.Offset && skipsCorruption)))

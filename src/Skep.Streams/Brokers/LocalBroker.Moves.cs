@@ -12,7 +12,7 @@ internal sealed partial class LocalBroker
     // Whether reassigned replicas could not be deleted because the disk is full.
     private bool _hasLeftovers;
 
-    // Once the managers rely on a replica, it must no longer be marked as removed. Without a leader, they still need to know of it.
+    // Clears the mark of a replica that is assigned here again. While the partition has no leader, the mark stays as evidence of a move.
     private void TakeBack(StreamsMetadata before, StreamsMetadata now) =>
         _directory.GivenAway.Remove([.. _directory.GivenAway.All.Where(id =>
         now.Find(id.Topic) is { } topic && !ReferenceEquals(before.Find(id.Topic), topic) && id.Index < topic.Partitions.Length

@@ -18,6 +18,7 @@ internal static class RestoredVolumes
     {
         List<string> withEngine = [.. formerManagers.Where(static node => NodeTraits.HasEngine(node.Description)).Select(NodeNames.Of)];
         HashSet<string> nodes = [.. store.Nodes.Select(static node => node.Id)];
+        HashSet<string> backups = FindBackups(store);
         List<Resource> kept =
         [
             .. store.Resources.Where(static r => StoredVolumes.Operations.KeyOf(r) is null && StoredVolumes.ServiceHolds.KeyOf(r) is null)
@@ -45,7 +46,11 @@ internal static class RestoredVolumes
                 {
                     copy.IsRestored = true;
                 }
-                resource.Payload.Value = (volume.Hold?.OperationId.Length > 0 ? Unlocked(volume) : volume).ToByteString();
+                if (volume.Hold is { OperationId: [_, ..] operationId })
+                {
+                    Unlock(volume, isBackup: backups.Contains(operationId));
+                }
+                resource.Payload.Value = volume.ToByteString();
             }
         }
         store.Resources.Clear();
@@ -80,15 +85,28 @@ internal static class RestoredVolumes
     private static bool IsUnassignedSuccessor(SwarmTask task) =>
         task.Slot > 0 && task.Observed() < TaskState.Assigned && VolumeHolds.IsSuccessor(task);
 
-    // Whether the operation took effect is unknown, so the user chooses the copy.
-    private static StoredVolume Unlocked(StoredVolume volume)
+    private static HashSet<string> FindBackups(StoreSnapshot store) =>
+    [
+        .. from resource in store.Resources
+           let operation = StoredVolumes.Operations.Read(resource)?.Value.Operation
+           where operation?.Kind == VolumeOperation.Types.Kind.Backup
+           select operation.Id,
+    ];
+
+    private static void Unlock(StoredVolume volume, bool isBackup)
     {
-        string description = $"{volume.Hold.Description} was in progress when the cluster was backed up";
-        volume.Hold = volume.Copies.Any(static copy => copy.Incomplete) ? StoredVolumes.Blocked(description) : null;
+        // A backup makes no copy, so an incomplete one is left from an earlier failure.
+        if (isBackup || !volume.Copies.Any(static copy => copy.Incomplete))
+        {
+            volume.Hold = null;
+            return;
+        }
+
+        // Whether the operation took effect is unknown, so the user chooses the copy.
+        volume.Hold = StoredVolumes.Blocked($"{volume.Hold.Description} was in progress when the cluster was backed up");
         foreach (StoredVolumeCopy copy in volume.Copies)
         {
             copy.Incomplete = false;
         }
-        return volume;
     }
 }

@@ -138,7 +138,8 @@ internal static class VolumeProblems
 
     private static string? Of(StoredVolume volume) => volume.Hold switch
     {
-        { OperationId: "" } hold => $"the {hold.Description}, so no task starts on it. See swarmctl volume release --help, or restore it",
+        { OperationId: "" } hold =>
+            $"the {hold.Description}, so no task starts on volume {volume.Name}. See swarmctl volume release --help, or restore it",
         { Stage: VolumeHold.Types.Stage.Stopped } hold =>
             $"the {hold.Description} keeps its tasks stopped. To end it: swarmctl volume cancel {volume.Name}",
         _ => null,

@@ -102,7 +102,11 @@ internal sealed class CopyReview(Node node, DiskVolume disk)
 
     // A restored store can have a pending identity that the disk has long left behind.
     private bool AcceptsPending(StoredVolumeCopy copy) =>
-        copy.IsPending && disk.Exists && (disk.Identity?.Generation ?? 0) <= copy.Identity.Generation;
+        copy.IsPending && disk.Exists && (disk.Identity?.Generation ?? 0) <= copy.Identity.Generation && !MayBeRecreated(copy);
+
+    // The engine creates an empty volume in place of a deleted one. A restored record does not know what was written in between.
+    private bool MayBeRecreated(StoredVolumeCopy copy) =>
+        disk is { HasData: false, Identity: null } && copy is { Fault: Fault.Missing } or { IsRestored: true, AwaitsFirstTask: false };
 
     // A higher generation is written only after the commit that has pinned the volume to its node, so it proves that
     // commit.

@@ -5,6 +5,8 @@ namespace Skep.Streams.Storage;
 
 internal sealed partial class PartitionLog
 {
+    private const long UnknownOffset = -1;
+
     // Data of the journal. It is written when all entries are read: later ones may show that the file has something newer there.
     private readonly List<(long Segment, long Position, byte[] Data)> _replayed = [];
 
@@ -38,7 +40,14 @@ internal sealed partial class PartitionLog
     public void Write(KafkaWriter writer, KafkaWriter additions)
     {
         additions.Int64(Committed);
-        additions.Int32(_missing.Count);
+        additions.Int32(_missing.Count + (IsStartUncertain ? 1 : 0));
+        if (IsStartUncertain)
+        {
+            // Earlier releases ignore a missing range before the start.
+            additions.Int64(UnknownOffset);
+            additions.Int64(Start);
+        }
+
         foreach (MissingRange range in _missing)
         {
             additions.Int64(range.From);
@@ -122,6 +131,8 @@ internal sealed partial class PartitionLog
         {
             _toVerify.Add((reader.Int64(), reader.Int64()));
         }
+
+        IsStartUncertain = _toVerify is [(UnknownOffset, _), ..];
 
         for (int i = 0, count = reader.Int32(); i < count; i++)
         {

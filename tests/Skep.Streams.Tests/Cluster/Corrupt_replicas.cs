@@ -156,6 +156,30 @@ public sealed class Corrupt_replicas
         cluster.Until("it is reported", () => cluster.Reports(1, Kind.CorruptJournal, isResolved: true));
     });
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void Get_their_first_records_back_if_a_salvage_had_to_guess_the_start(int restarts) =>
+        SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+        {
+            ModelPartition partition = Filled(cluster);
+            SimulatedBroker broker = cluster[2];
+            broker.Stop();
+            broker.Disk.Files.Delete(broker.Segments()[0]);
+            broker.Flip("partitions", 30);
+            for (int i = 0; i < restarts; i++)
+            {
+                broker.Start();
+                broker.Kill();
+            }
+
+            cluster.Heal();
+
+            partition.Write(1, withinSeconds: 20);
+            partition.CheckAllReplicas();
+            Assert.Equal(0, broker.Broker!.Find(partition.Id)!.Start);
+        });
+
     [Fact]
     public void Know_after_a_restart_what_an_interrupted_repair_has_left() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
     {

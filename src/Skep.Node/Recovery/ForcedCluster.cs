@@ -113,7 +113,7 @@ internal sealed partial class ForcedCluster(StateDirectory state, TimeProvider t
     // Clients and brokers may have seen entries that this manager lacks, so these services continue as after a restore.
     private Dictionary<ulong, IStateMachine> CreateRewriters()
     {
-        var streams = new ForcedStreams();
+        var streams = new ForcedStreams(time.GetUtcNow());
         return new()
         {
             [CoordinationService.GroupId] = new ForcedCoordination(time.GetUtcNow()),

@@ -98,8 +98,8 @@ internal sealed partial class Restore(NodeOptions options, StateDirectory state,
             RestoredCluster restored = options.RestoreAsNew
                 ? RestoredCluster.AsNew(content, header.Index, nodeId, time, ClonedCluster.SuspendSideEffects)
                 : RestoredCluster.Same(content, header.Index, nodeId, time.GetUtcNow());
-            TimeSpan age = time.GetUtcNow() - TakenAt(header);
-            SeededGroup[] groups = [znodes.Group, .. services.Streams is { } streams ? RestoredStreams.Groups(streams, age) : []];
+            SeededGroup[] groups =
+                [znodes.Group, .. services.Streams is { } streams ? RestoredStreams.Groups(streams, time.GetUtcNow()) : []];
             byte[]? unlockKey = await WriteAsync(header, restored, groups, ct);
             LogResult(header, restored);
             LogResult(header, znodes);

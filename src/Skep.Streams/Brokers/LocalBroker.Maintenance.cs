@@ -131,6 +131,11 @@ internal sealed partial class LocalBroker
                 NoteSpace(_wasFull = isFull);
             }
 
+            if (!isFull)
+            {
+                _directory.Moves.Save(); // a full disk may have refused them
+            }
+
             _repair.Sweep();
             foreach ((_, Replica replica) in _replicas)
             {

@@ -9,7 +9,7 @@ namespace Skep.Streams.Managers;
 /// Replays the logs of a manager that is forced to continue alone. It may have missed elections and changes of in-sync replicas, as a
 /// backup does. So its snapshots are those of <see cref="RestoredStreams"/>.
 /// </summary>
-public sealed class ForcedStreams
+public sealed class ForcedStreams(DateTimeOffset now)
 {
     private readonly StreamsMachine _metadata = new();
     private readonly GroupTable _groups = new();
@@ -24,7 +24,7 @@ public sealed class ForcedStreams
     private SeededGroup Restore(ulong groupId)
     {
         var backup = new StreamsBackup { Records = { _metadata.Current.ToRecords() }, Groups = { GroupTable.ToCommands(_groups.Current) } };
-        return RestoredStreams.Groups(backup).Single(group => group.GroupId == groupId);
+        return RestoredStreams.Groups(backup, now).Single(group => group.GroupId == groupId);
     }
 
     private sealed class Rewriter(IStateMachine replayed, Func<SeededGroup> restore) : IStateMachine

@@ -16,16 +16,18 @@ public static class RestoredStreams
 {
     private const int Ahead = 1_000_000;
 
-    // Leader epochs have 31 bits.
-    private const int MaxAgeSeconds = 50_000_000;
+    private const int MinLeaderEpochsAhead = 1_000;
+
+    // Leader epochs have 31 bits, which last until 2089 if they count the seconds since then.
+    private const int MaxClockEpoch = 2_000_000_000;
+    private static readonly DateTimeOffset ClockStart = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>The groups that the restored manager begins with.</summary>
     /// <param name="backup">Modified in place.</param>
-    /// <param name="age">Of the backup. An earlier restore of it may have had that long to elect leaders.</param>
-    public static IReadOnlyList<SeededGroup> Groups(StreamsBackup backup, TimeSpan age = default)
+    /// <param name="now">Leader epochs and producer ids continue from the clock, which also exceeds those of earlier restores.</param>
+    public static IReadOnlyList<SeededGroup> Groups(StreamsBackup backup, DateTimeOffset now = default)
     {
-        int leaderEpochsAhead = Ahead + (int)Math.Clamp(age.TotalSeconds, 0, MaxAgeSeconds);
-        bool canCompareLogs = backup.Records.Any(static record => record.Level >= StreamsLevel.Second);
+        AssumeSecondLevel(backup);
         foreach (StreamsRecord record in backup.Records)
         {
             switch (record.RecordCase)
@@ -35,18 +37,15 @@ public static class RestoredStreams
                     break;
                 case StreamsRecord.RecordOneofCase.Partition:
                     record.Partition.Leader = PartitionState.NoLeader;
-                    record.Partition.LeaderEpoch += leaderEpochsAhead;
+                    record.Partition.LeaderEpoch = ContinueLeaderEpoch(record.Partition.LeaderEpoch, now);
                     record.Partition.Version += Ahead;
                     record.Partition.Left.Clear(); // what a broker has may be newer than this
-                    if (canCompareLogs)
-                    {
-                        RequireLongestLog(record.Partition);
-                    }
-
+                    RequireLongestLog(record.Partition);
                     record.Partition.Eligible.Clear(); // records may have been committed without them since
                     break;
                 case StreamsRecord.RecordOneofCase.NextProducerId:
-                    record.NextProducerId += Ahead;
+                    // A log would take the first batches of a producer with a reused id for duplicates.
+                    record.NextProducerId = Math.Max(record.NextProducerId + Ahead, (long)(now - ClockStart).TotalMicroseconds);
                     break;
                 default:
                     break;
@@ -63,6 +62,28 @@ public static class RestoredStreams
             new SeededGroup(StreamsService.MetadataGroupId, index, (output, _) => WriteAsync(backup.Records, output)),
             new SeededGroup(StreamsService.CoordinatorGroupId, index, (output, _) => WriteAsync(groups, output)),
         ];
+    }
+
+    // Comparing logs needs it. A broker of 0.2.0 lowers the level again when it starts, and the partitions then wait for the operator.
+    private static void AssumeSecondLevel(StreamsBackup backup)
+    {
+        if (backup.Records.Any(static record => record.Level >= StreamsLevel.Second))
+        {
+            return;
+        }
+
+        backup.Records.Add(new StreamsRecord { Level = StreamsLevel.Second });
+        foreach (BrokerStart broker in backup.Records.Select(static record => record.Broker?.Start).OfType<BrokerStart>())
+        {
+            broker.Level = Math.Max(broker.Level, StreamsLevel.Second);
+        }
+    }
+
+    private static int ContinueLeaderEpoch(int epoch, DateTimeOffset now)
+    {
+        int ofClock = (int)Math.Clamp((now - ClockStart).TotalSeconds, 0, MaxClockEpoch);
+        bool isClockBehind = ofClock <= epoch;
+        return isClockBehind ? epoch + Ahead : Math.Max(ofClock, epoch + MinLeaderEpochsAhead);
     }
 
     // An in-sync replica of the backup may have fallen behind since. If it led, the others would truncate acknowledged records. Even

@@ -59,6 +59,8 @@ internal static class PartitionTexts
         {
             [var only] => $"only broker {only} is known to have all acknowledged records, and it is down. Start it.",
             [_, ..] => $"{Brokers(complete)} have all acknowledged records, and they are down. Start any one of them.",
+            _ when state.IsRecovering && metadata.Level < StreamsLevel.Second =>
+                "the cluster was recovered, and Skep 0.2.0 cannot compare logs. Upgrade all nodes before an election.",
             _ when state.Suspect.IsEmpty => "the last in-sync replica came back without its data, so no replica is known to be complete.",
             _ when EligibleReplicas.EmptyAfterRecovery(state).ToArray() is [_, ..] empty =>
                 $"{Brokers(empty)} came back without its records after the cluster was recovered, so no replica is known to be complete.",

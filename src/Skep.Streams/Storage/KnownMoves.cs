@@ -17,6 +17,7 @@ internal sealed class KnownMoves
     private readonly DiskSpace _space;
     private readonly ConcurrentDictionary<PartitionId, ImmutableArray<int>> _replicas = [];
     private readonly bool _wasCorrupt;
+    private readonly Lock _gate = new();
     private bool _isSaved = true;
 
     /// <exception cref="InvalidDataException">The file is of a later version.</exception>
@@ -50,27 +51,49 @@ internal sealed class KnownMoves
 
     public void Set(PartitionId partition, ImmutableArray<int> replicas)
     {
-        if (!_replicas.GetValueOrDefault(partition, []).SequenceEqual(replicas))
+        lock (_gate)
         {
-            _replicas[partition] = replicas;
-            _isSaved = false;
+            if (!_replicas.GetValueOrDefault(partition, []).SequenceEqual(replicas))
+            {
+                _replicas[partition] = replicas;
+                _isSaved = false;
+            }
         }
     }
 
     public void Remove(PartitionId partition)
     {
-        bool wasKnown = _replicas.TryRemove(partition, out _);
-        _isSaved &= !wasKnown;
+        lock (_gate)
+        {
+            bool wasKnown = _replicas.TryRemove(partition, out _);
+            _isSaved &= !wasKnown;
+        }
     }
 
     /// <summary>Writes the changes. On a full disk, the next call tries again.</summary>
     public void Save()
     {
-        if (_isSaved)
+        lock (_gate)
         {
-            return;
-        }
+            if (_isSaved)
+            {
+                return;
+            }
 
+            try
+            {
+                _disk.WriteMetadata(Name, Serialize(), _space);
+                _isSaved = true;
+            }
+            catch (DiskException e) when (e.IsFull)
+            {
+                _isSaved = false;
+            }
+        }
+    }
+
+    private KafkaWriter Serialize()
+    {
         var writer = new KafkaWriter();
         writer.Int32(_replicas.Count);
         foreach ((PartitionId partition, ImmutableArray<int> replicas) in _replicas)
@@ -84,14 +107,6 @@ internal sealed class KnownMoves
             }
         }
 
-        try
-        {
-            _disk.WriteMetadata(Name, writer, _space);
-            _isSaved = true;
-        }
-        catch (DiskException e) when (e.IsFull)
-        {
-            _isSaved = false;
-        }
+        return writer;
     }
 }

@@ -1,5 +1,6 @@
 using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
+using Skep.Streams.Monitoring;
 using Skep.Streams.Replication;
 using Skep.V1;
 
@@ -8,6 +9,8 @@ namespace Skep.Streams.Tests.Metadata;
 /// <summary>A replica that was in sync at the time of the backup may have fallen behind since.</summary>
 public sealed class Partitions_after_a_cluster_restore
 {
+    private static readonly DateTimeOffset Now = new(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
     private readonly ManagersAtWork _managers = new();
 
     public Partitions_after_a_cluster_restore()
@@ -91,18 +94,78 @@ public sealed class Partitions_after_a_cluster_restore
     }
 
     [Fact]
-    public void Get_later_leader_epochs_from_a_later_restore_of_the_same_backup()
+    public void Get_later_leader_epochs_and_producer_ids_from_each_restore_whichever_backup_it_takes()
     {
         _managers.Create("a", 1, [1, 2]);
+        StreamsMetadata oldest = _managers.State;
 
-        Assert.True(EpochAfter(TimeSpan.FromMinutes(11)) >= EpochAfter(TimeSpan.FromMinutes(1)) + 600);
+        StreamsMetadata first = Restored(oldest, Now);
+        StreamsMetadata ofLaterBackup = Restored(first, Now.AddHours(1));
+        StreamsMetadata again = Restored(oldest, Now.AddHours(2));
 
-        int EpochAfter(TimeSpan age)
+        StreamsMetadata[] states = [oldest, first, ofLaterBackup, again];
+        foreach ((StreamsMetadata earlier, StreamsMetadata later) in states.Zip(states.Skip(1)))
         {
-            var backup = new StreamsBackup { Records = { _managers.State.ToRecords() } };
-            _ = RestoredStreams.Groups(backup, age);
-            return backup.Records.Single(static record => record.Partition is not null).Partition.LeaderEpoch;
+            Assert.True(LeaderEpochOf(later) >= LeaderEpochOf(earlier) + 3_600);
+            Assert.True(later.NextProducerId >= earlier.NextProducerId + 1_000_000);
         }
+    }
+
+    [Fact]
+    public void Get_later_leader_epochs_and_producer_ids_if_the_clock_is_behind()
+    {
+        _managers.Create("a", 1, [1, 2]);
+        StreamsMetadata first = Restored(_managers.State, Now);
+
+        StreamsMetadata second = Restored(first, DateTimeOffset.UnixEpoch);
+
+        Assert.Equal(LeaderEpochOf(first) + 1_000_000, LeaderEpochOf(second));
+        Assert.Equal(first.NextProducerId + 1_000_000, second.NextProducerId);
+    }
+
+    [Fact]
+    public void Compare_their_logs_if_the_backup_is_of_the_first_level()
+    {
+        RestoreFirstLevel();
+        Assert.Equal(StreamsLevel.Second, StreamsLevel.Wanted(_managers.State, StreamsLevel.Supported));
+
+        Start(1);
+        Assert.Empty(_managers.Partition(1).InSync);
+        Start(2);
+
+        Assert.True(ElectsLongestLog);
+    }
+
+    [Fact]
+    public void Wait_for_the_operator_if_a_broker_cannot_report_its_log()
+    {
+        RestoreFirstLevel();
+
+        Start(1);
+        _managers.Do(new StreamsCommand { SetLevel = StreamsLevel.Wanted(_managers.State, StreamsLevel.Supported) });
+        Start(2);
+
+        Assert.Equal(PartitionState.NoLeader, _managers.Partition(1).Leader);
+        string text = PartitionTexts.Of(_managers.State, _managers.State.Find("a")!, 0, wasReassigned: false);
+        Assert.Contains("Upgrade all nodes", text, StringComparison.Ordinal);
+        _managers.Elect(1, isUnclean: true);
+        Assert.Equal(1, _managers.Partition(1).Leader);
+    }
+
+    private static int LeaderEpochOf(StreamsMetadata metadata) => metadata.Find("a")!.Partitions[0].LeaderEpoch;
+
+    private static StreamsMetadata Restored(StreamsMetadata state, DateTimeOffset now)
+    {
+        var backup = new StreamsBackup { Records = { state.ToRecords() } };
+        _ = RestoredStreams.Groups(backup, now);
+        return StreamsMetadata.Empty.With(new StreamsRecords { IsWhole = true, Records = { backup.Records } });
+    }
+
+    private void RestoreFirstLevel()
+    {
+        _managers.Do(new StreamsCommand { SetLevel = StreamsLevel.First });
+        _managers.Create("a", 1, [1, 2]);
+        _managers.Restore();
     }
 
     private void Start(int broker)

@@ -59,15 +59,7 @@ public sealed class KafkaClient(Func<CancellationToken, Task<KafkaClientOptions>
     public async Task<TResponse> SendAsync<TResponse>(int broker, IKafkaStructure request, short version, CancellationToken ct)
         where TResponse : IKafkaMessage<TResponse>
     {
-        if (!_brokers.TryGetValue(broker, out BrokerConnection? connection))
-        {
-            MetadataResponse metadata = await MetadataAsync([], ct);
-            MetadataBroker address = metadata.Brokers.FirstOrDefault(b => b.NodeId == broker)
-                ?? throw new IOException($"broker {broker} is unreachable");
-            connection = await ConnectAsync(address, ct);
-            connection.Timeout = RequestTimeout ?? connection.Timeout;
-            _brokers[broker] = connection;
-        }
+        BrokerConnection connection = await ConnectionToAsync(broker, ct);
         try
         {
             return await connection.SendAsync<TResponse>(request, version, ct);
@@ -142,6 +134,21 @@ public sealed class KafkaClient(Func<CancellationToken, Task<KafkaClientOptions>
         {
             broker.Dispose();
         }
+    }
+
+    /// <exception cref="IOException">The broker is unreachable.</exception>
+    internal async Task<BrokerConnection> ConnectionToAsync(int broker, CancellationToken ct)
+    {
+        if (!_brokers.TryGetValue(broker, out BrokerConnection? connection))
+        {
+            MetadataResponse metadata = await MetadataAsync([], ct);
+            MetadataBroker address = metadata.Brokers.FirstOrDefault(b => b.NodeId == broker)
+                ?? throw new IOException($"broker {broker} is unreachable");
+            connection = await ConnectAsync(address, ct);
+            connection.Timeout = RequestTimeout ?? connection.Timeout;
+            _brokers[broker] = connection;
+        }
+        return connection;
     }
 
     private async Task<TResponse> SendOnceAsync<TResponse>(IKafkaStructure request, short version, CancellationToken ct)

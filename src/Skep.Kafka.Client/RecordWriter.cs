@@ -28,7 +28,8 @@ public static class RecordWriter
                     Topics = [new ProduceTopic { Name = topic.Name!,
                         Partitions = [new ProducePartition { Index = partition, Records = records }] }],
                 };
-                int leader = topic.Partitions.First(p => p.Index == partition).LeaderId;
+                topic = await ConnectToLeaderAsync(client, topic, partition, ct);
+                int leader = LeaderOf(topic, partition);
                 ProducedPartition? response = leader < 0 ? null
                     : (await client.SendAsync<ProduceResponse>(leader, request, Version, ct)).Responses[0].Partitions[0];
                 if (response is { ErrorCode: 0 })
@@ -47,6 +48,28 @@ public static class RecordWriter
         }
         return topic;
     }
+
+    // Only this is repeated after a broken connection. A batch that was sent may have been stored, and would be a duplicate.
+    private static async Task<MetadataTopic> ConnectToLeaderAsync(
+        KafkaClient client, MetadataTopic topic, int partition, CancellationToken ct)
+    {
+        while (LeaderOf(topic, partition) >= 0)
+        {
+            try
+            {
+                await client.ConnectionToAsync(LeaderOf(topic, partition), ct);
+                client.EndWait();
+                break;
+            }
+            catch (IOException) when (client.MayWait)
+            {
+                topic = await client.WaitForLeadersAsync(topic, ct);
+            }
+        }
+        return topic;
+    }
+
+    private static int LeaderOf(MetadataTopic topic, int partition) => topic.Partitions.First(p => p.Index == partition).LeaderId;
 
     private static bool IsRetriable(short error) => error is KafkaError.UnknownTopicOrPartition or KafkaError.LeaderNotAvailable
         or KafkaError.NotLeader or KafkaError.NotEnoughReplicas;

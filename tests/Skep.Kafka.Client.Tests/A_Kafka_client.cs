@@ -60,6 +60,33 @@ public sealed class A_Kafka_client
         Assert.Equal((0, 2L), (batch.Count, batch.LastOffset));
     }
 
+    [Fact]
+    public async Task Writes_to_the_next_leader_if_it_cannot_connect_to_the_one_that_it_knows()
+    {
+        using var broker = new ScriptedBroker(new ScriptedPartition());
+        broker.Responses[ApiKeys.Produce] = static () => new ProduceResponse { Responses = [new() { Partitions = [new()] }] };
+        using KafkaClient client = Connect(broker);
+        var outdated = new MetadataTopic { Name = "orders", Partitions = [new() { LeaderId = 2 }] };
+
+        MetadataTopic latest = await RecordWriter.SendAsync(client, outdated, new() { [0] = [] }, Ct);
+
+        Assert.Equal(1, Assert.Single(latest.Partitions).LeaderId);
+    }
+
+    [Fact]
+    public async Task Does_not_repeat_a_write_that_the_leader_may_have_stored()
+    {
+        using var broker = new ScriptedBroker(new ScriptedPartition());
+        int writes = 0;
+        broker.Responses[ApiKeys.Produce] = () => throw new IOException($"closes the connection after write {++writes}");
+        using KafkaClient client = Connect(broker);
+        MetadataTopic topic = await client.TopicAsync("orders", Ct);
+
+        await Assert.ThrowsAsync<IOException>(() => RecordWriter.SendAsync(client, topic, new() { [0] = [] }, Ct));
+
+        Assert.Equal(1, writes);
+    }
+
     // The hashes of murmur2 in Kafka's Java client.
     [Theory]
     [InlineData("21", -973932308)]

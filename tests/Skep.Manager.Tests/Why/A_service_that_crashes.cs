@@ -187,6 +187,18 @@ public sealed class A_service_that_crashes : WatchedCluster
         Assert.Empty((await Explainer.Fixes(new() { ServiceId = "web" }, null!)).Fixes);
     }
 
+    [Fact]
+    public void Has_a_problem_that_also_names_why_another_task_has_no_node()
+    {
+        Cluster.FateOf = _ => Fate.FailsAfter(10);
+        Deploy(Scale(2) + (spec => spec.Task.Placement = new() { Constraints = { "node.id==n1" }, MaxReplicas = 1 }));
+        RunUntilCrashed(5);
+
+        string summary = Assert.Single(ServiceProblems.Find(Explainer.Digest)).Describe().Summary;
+
+        Assert.Matches(@"^Crashed \d times.*\. A task also waits: .*replica", summary);
+    }
+
     private void CrashLoop(int crashes)
     {
         Cluster.FateOf = _ => Fate.FailsAfter(10);

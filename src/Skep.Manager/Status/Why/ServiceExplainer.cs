@@ -87,6 +87,13 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
     public Reason? ReasonFor(ServiceDigest service) =>
         (service.Cause is { } task ? TaskExplainer.MainReason(_tasks.Explain(task)) : null) ?? FirstReason(service.Service);
 
+    /// <summary>Why the first task without a node has none; null if there is no such task, or the reason quotes an engine.</summary>
+    public Reason? WhyUnschedulable(Service service)
+    {
+        SlotProgress? slot = cluster.HealthOf(service).View.Slots.FirstOrDefault(static s => s.Condition == SlotState.Unschedulable);
+        return slot is not null && TaskExplainer.MainReason(_tasks.Explain(slot.Task)) is { EngineMessage: "" } reason ? reason : null;
+    }
+
     /// <inheritdoc cref="Headline.Of"/>
     public string HeadlineOf(ServiceDigest service, Reason? reason) => Headline.Of(service, reason, cluster);
 

@@ -135,7 +135,8 @@ internal static class ServiceProblems
 
     private static ProblemText Describe(ServiceDigest service, WhySnapshot cluster)
     {
-        Reason? reason = new ServiceExplainer(cluster).ReasonFor(service);
+        var explainer = new ServiceExplainer(cluster);
+        Reason? reason = explainer.ReasonFor(service);
         string fix = reason is { Mend.Length: > 0 } ? reason.Mend : $"See swarmctl service why {service.Name}";
         if (FixFinder.ToLastHealthy(service.Service, cluster) is { } back)
         {
@@ -144,7 +145,15 @@ internal static class ServiceProblems
                 : "";
             fix = $"{retry}{back.Title}: {back.Command}";
         }
-        return Text(service.Service, Headline.Of(service, reason, cluster), fix);
+        string summary = Headline.Of(service, reason, cluster);
+
+        // Crashes may be over, as those of a power failure are. A task without a node waits until someone acts.
+        if (service.IsFailing && service.State != RowState.Waiting && explainer.WhyUnschedulable(service.Service) is { } wait)
+        {
+            summary = $"{summary}. A task also waits: {wait.Summary}";
+            fix = wait.Mend.Length > 0 ? $"{wait.Mend.TrimEnd('.')}. For the failures: {fix}" : fix;
+        }
+        return Text(service.Service, summary, fix);
     }
 
     // As after the power failure of a node during the update.

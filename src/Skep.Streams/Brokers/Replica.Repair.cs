@@ -48,9 +48,13 @@ internal sealed partial class Replica
         {
             lock (_log.Gate)
             {
-                return State is { Leader: PartitionState.NoLeader } state
-                    ? new LogEnd { LeaderEpoch = state.LeaderEpoch, LastEpoch = _log.LastEpoch, EndOffset = End }
-                    : null;
+                return State is not { Leader: PartitionState.NoLeader } state ? null : new LogEnd
+                {
+                    LeaderEpoch = state.LeaderEpoch,
+                    LastEpoch = _log.LastEpoch,
+                    EndOffset = End,
+                    IsStartUncertain = _log.IsStartUncertain,
+                };
             }
         }
     }

@@ -37,6 +37,8 @@ internal sealed class BrokerAdmission(StreamsMetadata metadata, CoordinatorState
     {
         < StreamsLevel.Second when metadata.Defaults.Given.Count > 0 =>
             "this broker would ignore the cluster's streams defaults, and delete records too early",
+        < StreamsLevel.Second when metadata.Topics.Values.Any(static t => t.Partitions.Any(static p => p.IsRecovering)) =>
+            "the cluster was recovered, and this broker cannot report its logs for the elections",
         < StreamsLevel.Third when !metadata.Mirrors.ByName.IsEmpty => "this broker would accept writes to mirrored topics",
         < StreamsLevel.Third when !coordinator.Transactions.All.IsEmpty => "this broker would serve the records of aborted transactions",
         < StreamsLevel.Third when metadata.Topics.Values.Any(static t => t.Settings.Log.Compaction is not null) =>

@@ -58,7 +58,7 @@ internal sealed class BrokerReports
             {
                 Partition = new PartitionKey { Topic = Wire.Bytes(topic.Id), Index = index },
                 IsUnclean = true,
-                Longest = logs.MaxBy(static l => (l.End.LastEpoch, l.End.EndOffset)).Broker,
+                Longest = logs.MaxBy(static l => (l.End.LastEpoch, l.End.EndOffset, !l.End.IsStartUncertain)).Broker,
                 LeaderEpoch = state.LeaderEpoch,
                 MinNextOffset = metadata.Level < StreamsLevel.Fourth ? 0
                     : logs.Select(static l => l.End.EndOffset).Concat([state.MinNextOffset, HighestCommitted(new(topic.Id, index))]).Max()

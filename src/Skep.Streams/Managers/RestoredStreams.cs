@@ -16,17 +16,16 @@ public static class RestoredStreams
 {
     private const int Ahead = 1_000_000;
 
-    private const int MinLeaderEpochsAhead = 1_000;
-
     // Leader epochs have 31 bits, which last until 2089 if they count the seconds since then.
     private const int MaxClockEpoch = 2_000_000_000;
     private static readonly DateTimeOffset ClockStart = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>The groups that the restored manager begins with.</summary>
     /// <param name="backup">Modified in place.</param>
-    /// <param name="now">Leader epochs and producer ids continue from the clock, which also exceeds those of earlier restores.</param>
+    /// <param name="now">Epochs and producer ids continue from the clock, so that they also exceed those of earlier restores.</param>
     public static IReadOnlyList<SeededGroup> Groups(StreamsBackup backup, DateTimeOffset now = default)
     {
+        long microseconds = Math.Max(0, (long)(now - ClockStart).TotalMicroseconds);
         AssumeSecondLevel(backup);
         foreach (StreamsRecord record in backup.Records)
         {
@@ -45,7 +44,7 @@ public static class RestoredStreams
                     break;
                 case StreamsRecord.RecordOneofCase.NextProducerId:
                     // A log would take the first batches of a producer with a reused id for duplicates.
-                    record.NextProducerId = Math.Max(record.NextProducerId + Ahead, (long)(now - ClockStart).TotalMicroseconds);
+                    record.NextProducerId = Math.Max(record.NextProducerId + Ahead, microseconds);
                     break;
                 default:
                     break;
@@ -57,14 +56,17 @@ public static class RestoredStreams
         GroupCommand[] groups =
             [.. backup.Groups.Select(c => c.Producer is null ? c : new() { Producer = Fenced(c.Producer, partitions) })];
         ulong index = backup.Index + Ahead;
+
+        // A broker's epoch is the index of its start. A later backup would take a directory with a lower one for an outdated copy.
+        ulong metadataIndex = Math.Max(index, (ulong)microseconds);
         return
         [
-            new SeededGroup(StreamsService.MetadataGroupId, index, (output, _) => WriteAsync(backup.Records, output)),
+            new SeededGroup(StreamsService.MetadataGroupId, metadataIndex, (output, _) => WriteAsync(backup.Records, output)),
             new SeededGroup(StreamsService.CoordinatorGroupId, index, (output, _) => WriteAsync(groups, output)),
         ];
     }
 
-    // Comparing logs needs it. A broker of 0.2.0 lowers the level again when it starts, and the partitions then wait for the operator.
+    // Comparing logs needs it. Brokers of 0.2.0 are refused until the partitions have leaders.
     private static void AssumeSecondLevel(StreamsBackup backup)
     {
         if (backup.Records.Any(static record => record.Level >= StreamsLevel.Second))
@@ -79,11 +81,11 @@ public static class RestoredStreams
         }
     }
 
+    // No partition has an election every second.
     private static int ContinueLeaderEpoch(int epoch, DateTimeOffset now)
     {
         int ofClock = (int)Math.Clamp((now - ClockStart).TotalSeconds, 0, MaxClockEpoch);
-        bool isClockBehind = ofClock <= epoch;
-        return isClockBehind ? epoch + Ahead : Math.Max(ofClock, epoch + MinLeaderEpochsAhead);
+        return ofClock > epoch ? ofClock : epoch + Ahead;
     }
 
     // An in-sync replica of the backup may have fallen behind since. If it led, the others would truncate acknowledged records. Even

@@ -100,13 +100,13 @@ public sealed class Partitions_after_a_cluster_restore
         StreamsMetadata oldest = _managers.State;
 
         StreamsMetadata first = Restored(oldest, Now);
-        StreamsMetadata ofLaterBackup = Restored(first, Now.AddHours(1));
-        StreamsMetadata again = Restored(oldest, Now.AddHours(2));
+        StreamsMetadata ofLaterBackup = Restored(first, Now.AddMinutes(5));
+        StreamsMetadata again = Restored(oldest, Now.AddMinutes(10));
 
         StreamsMetadata[] states = [oldest, first, ofLaterBackup, again];
         foreach ((StreamsMetadata earlier, StreamsMetadata later) in states.Zip(states.Skip(1)))
         {
-            Assert.True(LeaderEpochOf(later) >= LeaderEpochOf(earlier) + 3_600);
+            Assert.True(LeaderEpochOf(later) >= LeaderEpochOf(earlier) + 300);
             Assert.True(later.NextProducerId >= earlier.NextProducerId + 1_000_000);
         }
     }
@@ -137,7 +137,7 @@ public sealed class Partitions_after_a_cluster_restore
     }
 
     [Fact]
-    public void Wait_for_the_operator_if_a_broker_cannot_report_its_log()
+    public void Wait_for_the_operator_if_the_level_falls_again()
     {
         RestoreFirstLevel();
 
@@ -150,6 +150,37 @@ public sealed class Partitions_after_a_cluster_restore
         Assert.Contains("Upgrade all nodes", text, StringComparison.Ordinal);
         _managers.Elect(1, isUnclean: true);
         Assert.Equal(1, _managers.Partition(1).Leader);
+    }
+
+    [Fact]
+    public void Have_brokers_whose_epochs_exceed_those_after_an_earlier_restore()
+    {
+        Assert.True(IndexAfterRestore(Now.AddMinutes(5)) >= IndexAfterRestore(Now) + 1_000_000);
+
+        static ulong IndexAfterRestore(DateTimeOffset now) =>
+            RestoredStreams.Groups(new(), now).Single(static group => group.GroupId == StreamsService.MetadataGroupId).Index;
+    }
+
+    [Fact]
+    public void Elect_the_log_with_a_known_start_among_the_longest()
+    {
+        _managers.Create("a", 1, [1, 2]);
+        _managers.Restore();
+        var reports = new BrokerReports();
+        foreach (int broker in (int[])[1, 2])
+        {
+            Start(broker);
+            var end = new LogEnd
+            {
+                Partition = new() { Topic = Wire.Bytes(ManagersAtWork.Id(1)) },
+                LeaderEpoch = _managers.Partition(1).LeaderEpoch,
+                EndOffset = 100,
+                IsStartUncertain = broker == 1,
+            };
+            reports.Put(broker, _managers.EpochOf(broker), new() { LogEnds = { end } });
+        }
+
+        Assert.Equal(2, Assert.Single(reports.DueElections(_managers.State)).Elect.Longest.Broker);
     }
 
     private static int LeaderEpochOf(StreamsMetadata metadata) => metadata.Find("a")!.Partitions[0].LeaderEpoch;

@@ -106,7 +106,7 @@ internal sealed class CopyReview(Node node, DiskVolume disk)
 
     // The engine creates an empty volume in place of a deleted one. A restored record does not know what was written in between.
     private bool MayBeRecreated(StoredVolumeCopy copy) =>
-        disk is { HasData: false, Identity: null } && copy is { Fault: Fault.Missing } or { IsRestored: true, AwaitsFirstTask: false };
+        disk is { HasData: false, Identity: null } && (copy.IsRestored || copy.Fault == Fault.Missing);
 
     // A higher generation is written only after the commit that has pinned the volume to its node, so it proves that
     // commit.

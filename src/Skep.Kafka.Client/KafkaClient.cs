@@ -136,8 +136,22 @@ public sealed class KafkaClient(Func<CancellationToken, Task<KafkaClientOptions>
         }
     }
 
-    /// <exception cref="IOException">The broker is unreachable.</exception>
-    internal async Task<BrokerConnection> ConnectionToAsync(int broker, CancellationToken ct)
+    /// <summary>Connects to a broker unless there is a connection, and checks that it responds.</summary>
+    /// <exception cref="IOException">It does not. A frozen broker, or a relay to a lost one, still accepts connections.</exception>
+    internal async Task ProbeAsync(int broker, CancellationToken ct)
+    {
+        if (_brokers.ContainsKey(broker))
+        {
+            return;
+        }
+        BrokerConnection connection = await ConnectionToAsync(broker, ct);
+        TimeSpan usual = connection.Timeout;
+        connection.Timeout = RequestTimeout ?? ProbeTimeout;
+        await SendAsync<MetadataResponse>(broker, new MetadataRequest { Topics = [] }, MetadataVersion, ct);
+        connection.Timeout = usual;
+    }
+
+    private async Task<BrokerConnection> ConnectionToAsync(int broker, CancellationToken ct)
     {
         if (!_brokers.TryGetValue(broker, out BrokerConnection? connection))
         {

@@ -57,7 +57,7 @@ public static class RecordWriter
         {
             try
             {
-                await client.ConnectionToAsync(LeaderOf(topic, partition), ct);
+                await client.ProbeAsync(LeaderOf(topic, partition), ct);
                 client.EndWait();
                 break;
             }

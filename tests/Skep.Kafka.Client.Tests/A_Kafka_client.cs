@@ -74,6 +74,29 @@ public sealed class A_Kafka_client
     }
 
     [Fact]
+    public async Task Writes_only_on_a_connection_that_has_responded()
+    {
+        using var broker = new ScriptedBroker(new ScriptedPartition());
+        broker.Responses[ApiKeys.Produce] = static () => new ProduceResponse { Responses = [new() { Partitions = [new()] }] };
+        using KafkaClient client = Connect(broker);
+        MetadataTopic topic = await client.TopicAsync("orders", Ct);
+        List<short> requests = [];
+        broker.OnRequest = key =>
+        {
+            requests.Add(key);
+            if (requests.Count == 2)
+            {
+                throw new IOException("closes the first connection to the leader, as a relay to a lost broker does");
+            }
+        };
+
+        await RecordWriter.SendAsync(client, topic, new() { [0] = [] }, Ct);
+
+        Assert.Single(requests, static key => key == ApiKeys.Produce);
+        Assert.Equal(ApiKeys.Produce, requests[^1]);
+    }
+
+    [Fact]
     public async Task Does_not_repeat_a_write_that_the_leader_may_have_stored()
     {
         using var broker = new ScriptedBroker(new ScriptedPartition());

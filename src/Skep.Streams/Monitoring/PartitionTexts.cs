@@ -7,6 +7,9 @@ namespace Skep.Streams.Monitoring;
 /// <summary>Describes the problem of an unhealthy partition, and what to do about it.</summary>
 internal static class PartitionTexts
 {
+    // Each of them copies the partition. With more brokers, the operator chooses.
+    private const int MaxAdvisedReplicas = 7;
+
     /// <summary>The rest of a sentence that begins with the partition.</summary>
     public static string Of(StreamsMetadata metadata, Topic topic, int index, bool wasReassigned)
     {
@@ -20,8 +23,9 @@ internal static class PartitionTexts
         if (state.Leader == PartitionState.NoLeader && wasReassigned)
         {
             return "has no leader: it was reassigned after the state that the cluster was recovered from, so other brokers may have later "
-                + "records. Start them. Assign it to every broker that may have it with swarmctl streams reassign, and only then elect the "
-                + $"longest log: swarmctl streams elect {topic.Name} --partition {index} --unclean";
+                + "records. Start any that are down or have not rejoined. Assign it to every broker that may have it: "
+                + $"{AssignToAll(metadata, topic, index)}. Only then elect the longest log: swarmctl streams elect {topic.Name} "
+                + $"--partition {index} --unclean. Afterward, assign it to the brokers that should keep it";
         }
 
         if (state.Leader == PartitionState.NoLeader)
@@ -96,11 +100,18 @@ internal static class PartitionTexts
             ? "There is no other replica. If that machine is lost, restore a backup with swarmctl streams restore --replace. Without a "
                 + "backup, assign the partition to another broker with swarmctl streams reassign, and start it empty: "
                 + $"swarmctl streams elect {topic.Name} --partition {index} --unclean"
-            : Unclean(metadata, topic, index) + IfReassigned(topic.Partitions[index]) + IfLost(metadata, topic, index);
+            : IfReassigned(topic.Partitions[index]) + Unclean(metadata, topic, index) + IfLost(metadata, topic, index);
 
     private static string IfReassigned(PartitionState state) => state.IsRecovering
-        ? ". If it may have been reassigned since the recovered state, first assign it to every broker that may have it"
+        ? "If it may have been reassigned since the recovered state, assign it to every broker that may have it before any election. "
         : "";
+
+    private static string AssignToAll(StreamsMetadata metadata, Topic topic, int index)
+    {
+        int[] brokers = [.. metadata.Brokers.Keys.Where(metadata.IsAlive)];
+        string target = brokers.Length is > 0 and <= MaxAdvisedReplicas ? string.Join(',', brokers) : "BROKERS";
+        return $"swarmctl streams reassign {topic.Name} --partition {index} --to {target}";
+    }
 
     private static string Unclean(StreamsMetadata metadata, Topic topic, int index) =>
         $"As a last resort, {(NeedsStart(metadata, topic.Partitions[index]) ? "start any broker with a replica, and " : "")}elect "

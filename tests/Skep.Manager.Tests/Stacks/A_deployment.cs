@@ -378,6 +378,27 @@ public sealed class A_deployment
         Assert.Equal("hotfix", _cluster.Service("web")!.Spec.Task.Container.Image);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Continues_if_the_update_of_the_deployment_before_it_is_rolled_back_meanwhile(bool prunes)
+    {
+        static StackSpec Stack(string job, string web) => Shop.Of(
+            Shop.Job("migrate", job),
+            Shop.Service("web", web).After("migrate", Condition.Completed)
+                .With(static s => s.Update = new() { FailureAction = UpdateConfig.Types.FailureAction.Rollback }));
+        _cluster.Succeed(Stack("app:1", "web:1"));
+        _cluster.Start(Stack("app:1", "crash"));
+        Manager.RunUntil(() => _cluster.Service("web")!.Spec.Task.Container.Image == "crash", "the update starts");
+        Manager.FateOf = static task => task.Spec.Container.Image == "app:2" ? Fate.CompletesAfter(60) : StackCluster.FateOf(task);
+
+        _cluster.Start(prunes ? Shop.Of(Shop.Job("migrate", "app:2")) : Stack("app:2", "web:2"), prunes);
+        Manager.RunUntil(() => _cluster.Service("web")!.Spec.Task.Container.Image == "web:1", "it is rolled back");
+
+        Assert.Equal(Result.Succeeded, _cluster.Finish().State);
+        Assert.Equal(prunes ? null : "web:2", _cluster.Service("web")?.Spec.Task.Container.Image);
+    }
+
     [Fact]
     public void Starts_only_for_the_specs_of_its_plan()
     {

@@ -167,8 +167,7 @@ internal sealed record StepProgress(string Text)
 
     private static string? RollbackOf(Service service, StoredStep step, WhySnapshot cluster)
     {
-        // A rollback on request keeps the rejected spec as the previous one.
-        if (!Updater.IsRollback(service) || service.PreviousSpec is not null)
+        if (!Updater.IsAutomaticRollback(service))
         {
             return null;
         }

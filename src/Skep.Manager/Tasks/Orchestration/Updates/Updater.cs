@@ -143,6 +143,9 @@ internal sealed class Updater
         or UpdateStatus.Types.UpdateState.RollbackPaused
         or UpdateStatus.Types.UpdateState.RollbackCompleted;
 
+    // A rollback on request keeps the rejected spec as the previous one.
+    public static bool IsAutomaticRollback(Service service) => IsRollback(service) && service.PreviousSpec is null;
+
     private static bool IsUnplaceable(Slot slot) => slot.Wanted.FirstOrDefault() is { Task: { NodeId: "", Status.Err.Length: > 0 } };
 
     private void BeginSlot(ServicePlan plan, Slot slot)

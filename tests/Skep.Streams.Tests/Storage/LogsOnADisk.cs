@@ -17,6 +17,9 @@ internal sealed class LogsOnADisk
 
     // Cut off, and still in the file until the next append. A salvage cannot tell them from records that the journal has lost.
     private readonly List<(long Offset, int Value)>[] _inFile = [[], []];
+
+    // Cut off, and within the log again after a salvage. It may have found only some of them, and reports the others as missing.
+    private readonly HashSet<long>[] _salvaged = [[], []];
     private readonly long[] _durable = new long[Ids.Length];
     private readonly long[] _start = new long[Ids.Length];
     private readonly int[] _epoch = [1, 1];
@@ -105,6 +108,7 @@ internal sealed class LogsOnADisk
         _cutOff[i].AddRange(_written[i].Where(w => w.Offset >= log.End.Offset));
         _inFile[i].AddRange(_written[i].Where(w => w.Offset >= log.End.Offset));
         _written[i].RemoveAll(w => w.Offset >= log.End.Offset);
+        _salvaged[i].RemoveWhere(salvaged => salvaged >= log.End.Offset);
         _durable[i] = Math.Min(_durable[i], log.End.Offset);
         _epoch[i]++;
     }
@@ -122,6 +126,8 @@ internal sealed class LogsOnADisk
             _written[i].AddRange(_cutOff[i]);
             _written[i].AddRange(_directory.Corruption == DataCorruption.None ? [] : _inFile[i]);
             _written[i].RemoveAll(w => w.Offset >= log.End.Offset);
+            _salvaged[i].UnionWith(_directory.Corruption == DataCorruption.None ? [] : _cutOff[i].Select(static w => w.Offset));
+            _salvaged[i].RemoveWhere(salvaged => salvaged >= log.End.Offset);
             _cutOff[i].Clear();
         }
     }
@@ -145,6 +151,12 @@ internal sealed class LogsOnADisk
         }
 
         long offset = log.Start + _random.NextInt64(log.End.Offset - log.Start);
+        if (_salvaged[i].Contains(offset) && log.Find(offset, verifies: true) is null)
+        {
+            Assert.NotNull(log.MissingAt(offset));
+            return;
+        }
+
         foreach ((long at, int value) in Read(log, offset))
         {
             Assert.Contains((at, value), _written[i]);

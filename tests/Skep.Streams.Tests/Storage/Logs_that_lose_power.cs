@@ -8,7 +8,8 @@ public sealed class Logs_that_lose_power
     public void Have_all_that_was_on_disk_and_nothing_that_was_truncated()
     {
         const int TruncatesBeforeItsListedStart = 51268649, SalvagesAfterATruncation = 90782810, ListsNoSegment = 47025766;
-        int[] regressions = [TruncatesBeforeItsListedStart, SalvagesAfterATruncation, ListsNoSegment];
+        const int SalvagesPartOfWhatWasTruncated = 24990838;
+        int[] regressions = [TruncatesBeforeItsListedStart, SalvagesAfterATruncation, ListsNoSegment, SalvagesPartOfWhatWasTruncated];
         foreach (int seed in Seeds.Take(Seeds.For(150, 150, 3_000)).Concat(regressions))
         {
             var logs = new LogsOnADisk(seed);

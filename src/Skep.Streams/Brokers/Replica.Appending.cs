@@ -29,12 +29,8 @@ internal sealed partial class Replica
             result.LogStart = Start;
             switch (_log.Producers.Check(read, out long known))
             {
-                case SequenceResult.Repeated when _log.MissingAt(known) is not null:
-                    result.Complete(KafkaError.StorageError, CorruptBatch);
-                    return;
                 case SequenceResult.Repeated:
-                    result.BaseOffset = known;
-                    Wait(known + read.Count, acks, expires, result);
+                    AcknowledgeRetry(known, read.Count, acks, expires, result);
                     return;
                 case SequenceResult.OutOfOrder when mayBeDeposed:
                     // The batches in between may have gone to a new leader, and clients treat a sequence gap as fatal.
@@ -91,6 +87,31 @@ internal sealed partial class Replica
         }
 
         return true;
+    }
+
+    // The batch may have been corrupted before any follower copied it, and a power failure makes the log forget such a finding.
+    private void AcknowledgeRetry(long offset, int count, short acks, TimeSpan expires, Acknowledgement result)
+    {
+        _isUsed = true;
+        string? failure;
+        try
+        {
+            bool isIntactOrDeleted = offset < Start || _log.Find(offset, verifies: true) is not null;
+            failure = isIntactOrDeleted ? null : CorruptBatch;
+        }
+        catch (IOException e)
+        {
+            failure = e.Message;
+        }
+
+        if (failure is not null)
+        {
+            result.Complete(KafkaError.StorageError, failure);
+            return;
+        }
+
+        result.BaseOffset = offset;
+        Wait(offset + count, acks, expires, result);
     }
 
     private void AppendAtEnd(Span<byte> batch, short acks, TimeSpan expires, Acknowledgement result)

@@ -1,4 +1,6 @@
 using Skep.Kafka;
+using Skep.Streams.Brokers;
+using Skep.Streams.Tests.Brokers;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Streams.Tests.Cluster;
@@ -179,6 +181,24 @@ public sealed class Corrupt_replicas
             partition.CheckAllReplicas();
             Assert.Equal(0, broker.Broker!.Find(partition.Id)!.Start);
         });
+
+    [Fact]
+    public void Do_not_acknowledge_a_retry_of_a_batch_that_is_corrupt_and_was_not_read_yet() => SimulatedCluster.ForSeeds(1, 1, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1]);
+        partition.Write(1);
+        Replica replica = cluster[1].Broker!.Find(partition.Id)!;
+        byte[] batch = Batches.Changed(Batches.Of("one"), static b => b.AsSpan(43, 14).Clear()); // of producer 0, with sequence 0
+        replica.Append(batch.ToArray(), acks: -1, TimeSpan.MaxValue, new Write());
+        cluster.Scheduler.Run(0.5);
+        string segment = cluster[1].Segments()[0];
+        cluster[1].Flip(segment, cluster[1].Disk.Files.Content(segment).AsSpan().LastIndexOf("one"u8));
+
+        var retry = new Write();
+        replica.Append(batch.ToArray(), acks: -1, TimeSpan.MaxValue, retry);
+
+        Assert.Equal(KafkaError.StorageError, retry.Error);
+    });
 
     [Fact]
     public void Know_after_a_restart_what_an_interrupted_repair_has_left() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>

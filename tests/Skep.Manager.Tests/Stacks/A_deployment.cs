@@ -381,7 +381,7 @@ public sealed class A_deployment
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Continues_if_the_update_of_the_deployment_before_it_is_rolled_back_meanwhile(bool prunes)
+    public void Must_be_repeated_if_the_update_of_the_deployment_before_it_is_rolled_back_meanwhile(bool prunes)
     {
         static StackSpec Stack(string job, string web) => Shop.Of(
             Shop.Job("migrate", job),
@@ -392,10 +392,12 @@ public sealed class A_deployment
         Manager.RunUntil(() => _cluster.Service("web")!.Spec.Task.Container.Image == "crash", "the update starts");
         Manager.FateOf = static task => task.Spec.Container.Image == "app:2" ? Fate.CompletesAfter(60) : StackCluster.FateOf(task);
 
-        _cluster.Start(prunes ? Shop.Of(Shop.Job("migrate", "app:2")) : Stack("app:2", "web:2"), prunes);
+        StackSpec fix = prunes ? Shop.Of(Shop.Job("migrate", "app:2")) : Stack("app:2", "web:2");
+        _cluster.Start(fix, prunes);
         Manager.RunUntil(() => _cluster.Service("web")!.Spec.Task.Container.Image == "web:1", "it is rolled back");
 
-        Assert.Equal(Result.Succeeded, _cluster.Finish().State);
+        Assert.StartsWith("shop_web: another update of the service was rolled back", _cluster.Finish().Message);
+        _cluster.Succeed(fix, prunes);
         Assert.Equal(prunes ? null : "web:2", _cluster.Service("web")?.Spec.Task.Container.Image);
     }
 

@@ -86,6 +86,13 @@ public sealed class DeploymentSimulationTests
             Assert.All(last.Services, static s => s.Spec.Task.Container.Image = "last");
             Deploy(last, int.MaxValue);
             Pass(ticks: 600);
+
+            // An update of the last round may still have been in progress. The advice is to deploy again.
+            if (_cluster.Deployment.Message.Contains("another update of the service was rolled back", StringComparison.Ordinal))
+            {
+                Deploy(last, int.MaxValue);
+                Pass(ticks: 600);
+            }
             Assert.True(_cluster.Deployment.State == Deployment.Types.State.Succeeded, _cluster.Deployment.ToString());
             Assert.Equal(last.Services.Select(static s => s.Spec.Annotations.Name), _cluster.Names<Service>());
             Assert.Empty(_cluster.Plan(last, prune: true).Actions());

@@ -42,11 +42,16 @@ internal sealed record StepProgress(string Text)
     public bool HasGivenUp { get; init; }
 
     /// <summary>Explains that a service is not the one that a step was planned for; null if it is.</summary>
-    public static string? ChangeOf(StoredStep step, Service? service) =>
-        service is null ? Removed
-        : StackObjects.SpecVersionOf(service) != step.SpecVersion
-            ? "the service was changed by someone else during the deployment: review that change, then deploy the stack again"
-        : null;
+    public static string? ChangeOf(StoredStep step, Service? service) => service switch
+    {
+        null => Removed,
+        _ when StackObjects.SpecVersionOf(service) == step.SpecVersion => null,
+
+        // The plan has inherited settings from the rejected spec, and was checked against it.
+        _ when Updater.IsAutomaticRollback(service) =>
+            "another update of the service was rolled back during the deployment, so the plan is outdated: deploy the stack again",
+        _ => "the service was changed by someone else during the deployment: review that change, then deploy the stack again",
+    };
 
     /// <summary>The progress of a step that is applied, or that changes nothing.</summary>
     public static StepProgress Of(StoredStep step, WhySnapshot cluster)

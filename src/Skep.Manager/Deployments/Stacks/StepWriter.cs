@@ -96,19 +96,12 @@ internal static class StepWriter
         });
     }
 
-    // The update that was in progress at the time of the plan has failed. No change of anyone would be overwritten.
-    private static bool HasOnlyRolledBack(Service? service, StoredStep step, string stack) =>
-        service is not null && Updater.IsAutomaticRollback(service) && StackObjects.SpecVersionOf(service) < step.SpecVersion
-        && StackLabels.StackOf(service.Spec.Annotations) == stack;
-
     // Returns why the step's action is not possible, or null.
     private static string? Apply(WriteTransaction tx, StoredDeployment deployment, StoredStep step, ServiceSpec? spec, Timestamp now)
     {
         Service? stored = tx.Get<Service>(step.ServiceId);
         bool isGone = step.Action == Action.Remove && stored is null;
-        bool mustBeAsPlanned =
-            step.Action is not (Action.Create or Action.None) && !isGone && !HasOnlyRolledBack(stored, step, deployment.Stack);
-        if (mustBeAsPlanned && StepProgress.ChangeOf(step, stored) is { } change)
+        if (step.Action is not (Action.Create or Action.None) && !isGone && StepProgress.ChangeOf(step, stored) is { } change)
         {
             return change;
         }

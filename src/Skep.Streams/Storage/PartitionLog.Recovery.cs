@@ -329,7 +329,7 @@ internal sealed partial class PartitionLog
 
     private void LoadPatches(IEnumerable<LogSegment> patches)
     {
-        foreach (LogSegment patch in patches)
+        foreach (LogSegment patch in patches.Where(patch => !IsMerged(patch)))
         {
             patch.Length = FileOf(patch).LengthBytes;
             NotePatch(patch);
@@ -340,6 +340,25 @@ internal sealed partial class PartitionLog
                 patch.MaxTimestamp = Math.Max(patch.MaxTimestamp, batch.MaxTimestamp);
             }
         }
+    }
+
+    // A patch's file outlasts its compaction until a checkpoint. Loaded again, it would bring back aborted records, without their abort.
+    private bool IsMerged(LogSegment patch)
+    {
+        long offset = Math.Max(patch.BaseOffset, Start);
+        while (offset < patch.PatchEnd && SegmentAt(offset) is >= 0 and var at && _segments[at].IsCompacted)
+        {
+            Located found = default;
+            Space.WithReserve(() => found = Locate(offset, verifies: true));
+            if (!found.IsSound)
+            {
+                return false;
+            }
+
+            offset = found.EndOffset;
+        }
+
+        return offset >= patch.PatchEnd;
     }
 
     private void FindMissing(HashSet<string> files)

@@ -19,6 +19,10 @@ public sealed class Compacted_partitions
         SimulatedCluster.Run(seed: 94584547, brokers: 4, RunStormAndCheck);
 
     [Fact]
+    public void Get_no_aborted_record_back_from_a_repair_that_was_compacted_before_a_restart() =>
+        SimulatedCluster.Run(seed: 85601114, brokers: 4, RunStormAndCheck);
+
+    [Fact]
     public void Lose_nothing_to_a_power_loss_at_any_step()
     {
         bool hasCrashed = true;

@@ -188,8 +188,11 @@ internal sealed class StormCluster(StormNetwork network, SkepCluster cluster, in
                     Annotations = new() { Name = $"filling-{_fillings++}" },
                     Data = Google.Protobuf.ByteString.CopyFrom(data),
                 };
-                await cluster.ControlOf(Members[i % Members.Count]).CreateConfigAsync(
-                    new() { Spec = spec }, deadline: DateTime.UtcNow + Filling);
+                Control.ControlClient control = cluster.ControlOf(Members[i % Members.Count]);
+                CreateConfigResponse created = await control.CreateConfigAsync(new() { Spec = spec }, deadline: DateTime.UtcNow + Filling);
+
+                // Otherwise the snapshots of a long storm would outgrow the small disk, and keep it full after the fault.
+                await control.RemoveConfigAsync(new() { ConfigId = created.Config.Id }, deadline: DateTime.UtcNow + Filling);
             }
             catch (RpcException e)
             {

@@ -11,6 +11,8 @@ namespace Skep.Manager.Tests.Volumes;
 internal sealed class SimulatedDisks(TimeProvider time)
 {
     private readonly Dictionary<(string Node, string Volume), string> _claims = [];
+    private readonly Dictionary<(string Node, string Volume), (int Number, long Writes)> _activations = [];
+    private int _activationCount;
     private readonly Dictionary<(string Node, string Volume), Session> _latest = [];
 
     public Dictionary<(string Node, string Volume), long> Data { get; } = [];
@@ -47,6 +49,12 @@ internal sealed class SimulatedDisks(TimeProvider time)
 
     public void Mark((string Node, string Volume) key, VolumeIdentity identity) => Identities[key] =
         (KeepsFirstIdentity ? Identities.FirstOrDefault(known => known.Key.Volume == key.Volume).Value : null) ?? identity;
+
+    /// <summary>Orders the last writes to directories. One after a restore is later than all before it, although it has fewer.</summary>
+    public long ModifiedAt((string Node, string Volume) key) =>
+        _activations.TryGetValue(key, out (int Number, long Writes) last) && Data[key] > last.Writes
+            ? (last.Number * 1_000_000L) + Data[key]
+            : Data[key];
 
     /// <returns>What brings the volume back.</returns>
     public Action Unmount((string Node, string Volume) key)
@@ -132,6 +140,7 @@ internal sealed class SimulatedDisks(TimeProvider time)
                 case StepAction.Activate:
                     disks._claims.Remove(key);
                     (disks.Data[(key.Node, step.ReplacedVolume)], disks.Data[key]) = (Content, _staged);
+                    disks._activations[key] = (++disks._activationCount, _staged);
                     disks.OnActivation?.Invoke(_staged);
                     break;
                 case StepAction.Discard when disks._claims.GetValueOrDefault(key) == Operation:

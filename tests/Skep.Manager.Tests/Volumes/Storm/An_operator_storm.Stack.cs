@@ -21,6 +21,7 @@ public sealed partial class An_operator_storm
     [InlineData(87273909)] // restores the stack to another node after a restore of the cluster
     [InlineData(41343163)] // restores a cluster backup that was taken just after a restore of the stack, and prunes the volume
     [InlineData(41343817)] // restores a cluster backup that was taken during a backup of the stack
+    [InlineData(89791879)] // restores the cluster after a directory was restored to another node, and written there
     public Task Loses_no_write_when_the_stack_is_rolled_back_stopped_backed_up_and_restored(int seed) => RunAsync(() =>
     {
         _repository = new(Cluster.Time);

@@ -47,7 +47,7 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
             HasData = writes > 0,
             Inode = 1,
             ForeignWriter = ForeignWriter,
-            ModifiedAt = new() { Seconds = writes },
+            ModifiedAt = new() { Seconds = disks.ModifiedAt((node, path)) },
         }
         : new() { Path = path, Kind = BindSource.Types.Kind.Missing };
 

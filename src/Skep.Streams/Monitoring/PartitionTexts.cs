@@ -7,9 +7,6 @@ namespace Skep.Streams.Monitoring;
 /// <summary>Describes the problem of an unhealthy partition, and what to do about it.</summary>
 internal static class PartitionTexts
 {
-    // Each of them copies the partition. With more brokers, the operator chooses.
-    private const int MaxAdvisedReplicas = 7;
-
     /// <summary>The rest of a sentence that begins with the partition.</summary>
     public static string Of(StreamsMetadata metadata, Topic topic, int index, bool wasReassigned)
     {
@@ -22,10 +19,7 @@ internal static class PartitionTexts
 
         if (state.Leader == PartitionState.NoLeader && wasReassigned)
         {
-            return "has no leader: it was reassigned after the state that the cluster was recovered from, so other brokers may have later "
-                + "records. Start any that are down or have not rejoined. Assign it to every broker that may have it: "
-                + $"{AssignToAll(metadata, topic, index)}. Only then elect the longest log: swarmctl streams elect {topic.Name} "
-                + $"--partition {index} --unclean. Afterward, assign it to the brokers that should keep it";
+            return $"has no leader: {AfterUnknownMove(metadata, topic, index)}";
         }
 
         if (state.Leader == PartitionState.NoLeader)
@@ -106,11 +100,16 @@ internal static class PartitionTexts
         ? "If it may have been reassigned since the recovered state, assign it to every broker that may have it before any election. "
         : "";
 
-    private static string AssignToAll(StreamsMetadata metadata, Topic topic, int index)
+    // It names no brokers for the reassignment: those that joined after the recovered state are unknown until they rejoin.
+    private static string AfterUnknownMove(StreamsMetadata metadata, Topic topic, int index)
     {
-        int[] brokers = [.. metadata.Brokers.Keys.Where(metadata.IsAlive)];
-        string target = brokers.Length is > 0 and <= MaxAdvisedReplicas ? string.Join(',', brokers) : "BROKERS";
-        return $"swarmctl streams reassign {topic.Name} --partition {index} --to {target}";
+        int[] down = [.. metadata.Brokers.Keys.Where(id => !metadata.IsAlive(id))];
+        string start = down.Length > 0 ? $"First start or rejoin {Brokers(down)}, and" : "First rejoin";
+        return "it was reassigned after the state that the cluster was recovered from, so other brokers may have later records. "
+            + $"{start} any broker that swarmctl streams brokers does not list. Assign it to every broker that may have it: "
+            + $"swarmctl streams reassign {topic.Name} --partition {index} --to BROKERS. Only then elect the longest log, which loses the "
+            + $"records of any broker that was left out: swarmctl streams elect {topic.Name} --partition {index} --unclean. Afterward, "
+            + "assign it to the brokers that should keep it";
     }
 
     private static string Unclean(StreamsMetadata metadata, Topic topic, int index) =>

@@ -110,9 +110,7 @@ public sealed class A_recovery_that_has_missed_an_election
             ready = [.. Regex.Matches(listed, @"(?m)^(\d+) +\S+ +ready").Select(static row => row.Groups[1].Value)];
             return ready.Length == 3;
         });
-        string[] reassign = ["reassign", Topic, "--partition", "0", "--to", string.Join(',', ready)];
-        await UntilWhySaysAsync(c, $"swarmctl streams {string.Join(' ', reassign)}.");
-        await Brokers.OkAsync(c, reassign);
+        await Brokers.OkAsync(c, "reassign", Topic, "--to", string.Join(',', ready));
         await Brokers.OkAsync(c, "elect", Topic, "--partition", "0", "--unclean");
     }
 

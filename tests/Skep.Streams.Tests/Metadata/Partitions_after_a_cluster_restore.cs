@@ -183,6 +183,18 @@ public sealed class Partitions_after_a_cluster_restore
         Assert.Equal(2, Assert.Single(reports.DueElections(_managers.State)).Elect.Longest.Broker);
     }
 
+    [Fact]
+    public void Name_the_missing_brokers_and_no_reassignment_without_them_if_they_have_moved()
+    {
+        _managers.Create("a", 1, [1, 2]);
+        _managers.Restore();
+        Start(1);
+
+        string text = PartitionTexts.Of(_managers.State, _managers.State.Find("a")!, 0, wasReassigned: true);
+
+        Assert.Matches("First start or rejoin the brokers 2, 3, .* --to BROKERS\\. .*loses the records of any broker", text);
+    }
+
     private static int LeaderEpochOf(StreamsMetadata metadata) => metadata.Find("a")!.Partitions[0].LeaderEpoch;
 
     private static StreamsMetadata Restored(StreamsMetadata state, DateTimeOffset now)

@@ -172,9 +172,12 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
     /// <param name="onLimit">Is first given the longest time that this may take.</param>
     public async Task ShutDownAsync(Action<TimeSpan> onLimit)
     {
+        // The announcement opens a new session, whose assignments must find the worker shutting down.
+        Worker worker = await _worker.Task;
+        worker.BeginShutdown();
         _describer.IsShuttingDown = true;
         RefreshDescription();
-        await new MachineShutdown(await _worker.Task, _reports, options.Time, logger).RunAsync(_shutdownAnnounced.Task, onLimit);
+        await new MachineShutdown(worker, _reports, options.Time, logger).RunAsync(_shutdownAnnounced.Task, onLimit);
     }
 
     private async Task SessionsAsync(Worker worker, ConnectionListener connections, CancellationToken ct)

@@ -25,8 +25,6 @@ internal sealed class MachineShutdown(Worker worker, StatusReports reports, Time
     /// <param name="onLimit">Is first given the longest time that this may take.</param>
     public async Task RunAsync(Task announced, Action<TimeSpan> onLimit)
     {
-        worker.BeginShutdown();
-
         // An attachment outlasts the reboot, like the container that has it.
         TaskManager[] tasks =
             [.. worker.Managers.Where(static task => task.Current is { Status.State: <= TaskState.Running, Spec.Attachment: null })];

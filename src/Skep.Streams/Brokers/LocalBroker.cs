@@ -179,6 +179,11 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             // WaitAsync directly on a source with asynchronous continuations would leave the simulation's thread.
             async Task ChangedAsync() => await changed;
             await ChangedAsync().WaitAsync(end - Now, Time).Quietly();
+            if (!changed.IsCompleted)
+            {
+                // Timers round down to milliseconds, so waiting for the remainder would spin.
+                return;
+            }
         }
     }
 

@@ -89,22 +89,9 @@ internal sealed partial class Replica
         return true;
     }
 
-    // The batch may have been corrupted before any follower copied it, and a power failure makes the log forget such a finding.
     private void AcknowledgeRetry(long offset, int count, short acks, TimeSpan expires, Acknowledgement result)
     {
-        _isUsed = true;
-        string? failure;
-        try
-        {
-            bool isIntactOrDeleted = offset < Start || _log.Find(offset, verifies: true) is not null;
-            failure = isIntactOrDeleted ? null : CorruptBatch;
-        }
-        catch (IOException e)
-        {
-            failure = e.Message;
-        }
-
-        if (failure is not null)
+        if (WhyUnreadable(offset) is { } failure)
         {
             result.Complete(KafkaError.StorageError, failure);
             return;
@@ -112,6 +99,21 @@ internal sealed partial class Replica
 
         result.BaseOffset = offset;
         Wait(offset + count, acks, expires, result);
+    }
+
+    // A batch may have been corrupted before any follower copied it, and a power failure makes the log forget such a finding.
+    // Returns null if it is intact or deleted.
+    private string? WhyUnreadable(long offset)
+    {
+        _isUsed = true;
+        try
+        {
+            return offset < Start || _log.Find(offset, verifies: true) is not null ? null : CorruptBatch;
+        }
+        catch (IOException e)
+        {
+            return e.Message;
+        }
     }
 
     private void AppendAtEnd(Span<byte> batch, short acks, TimeSpan expires, Acknowledgement result)

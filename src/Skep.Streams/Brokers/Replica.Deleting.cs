@@ -1,4 +1,5 @@
 using Skep.Kafka;
+using Skep.Streams.Storage;
 
 namespace Skep.Streams.Brokers;
 
@@ -16,7 +17,7 @@ internal sealed partial class Replica
                 DeleteBefore(_log.FindExpired(oldest, Settings.RetentionBytes, HighWatermark));
             }
 
-            _log.Producers.Expire(nowMs - (long)TimeSpan.FromDays(1).TotalMilliseconds, _log.Transactions);
+            _log.Producers.Expire(nowMs - ProducerTable.ExpiryMs, _log.Transactions);
             if (!_isUsed && _log.IsAwake && _log.IsSynced)
             {
                 _log.CloseFiles();

@@ -208,9 +208,13 @@ internal sealed partial class Replica
             return false;
         }
 
-        // A marker that was corrupted here may never have reached the followers.
-        bool isLost = _log.MissingAt(last.Offset) is not null && !_log.Transactions.Open.ContainsKey(marker.ProducerId);
-        return marker.Number < last.Number || (marker.Number == last.Number && !isLost);
+        if (marker.Number != last.Number)
+        {
+            return marker.Number < last.Number;
+        }
+
+        // A marker that was corrupted here is written again, unless it would then end the producer's next transaction.
+        return _log.Transactions.Open.ContainsKey(marker.ProducerId) || WhyUnreadable(last.Offset) is null;
     }
 
     // Completes the result if the batch does not fit its producer's transaction.

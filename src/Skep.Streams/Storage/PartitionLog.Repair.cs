@@ -68,9 +68,8 @@ internal sealed partial class PartitionLog
             && !Placeholder.Is(batch) && Epochs.TryBackdate(batch.LeaderEpoch, batch.BaseOffset))
         {
             Transactions.IsUsed |= batch.IsTransactional;
-            if (Producers.Knows(batch.ProducerId) || (batch.IsTransactional && Transactions.StaleFrom is not null))
+            if (MayBeLatestOfItsProducer(batch))
             {
-                // The batch may be its latest. Of a producer that has expired, it would make a later one look out of order.
                 Producers.Add(batch, TimeOf(batch));
             }
 
@@ -114,6 +113,14 @@ internal sealed partial class PartitionLog
         _missing.InsertRange(
             index, ((MissingRange[])[range with { To = from }, range with { From = to, Bytes = rest }]).Where(static r => r.From < r.To));
         return to;
+    }
+
+    // A batch of a producer that has expired would make a later one look out of order. A stale index means that the log has skipped
+    // batches, so that it may never have seen the producer.
+    private bool MayBeLatestOfItsProducer(in RecordBatch batch)
+    {
+        bool isRecent = TimeOf(batch) >= NowMs - ProducerTable.ExpiryMs;
+        return Producers.Knows(batch.ProducerId) || (Transactions.StaleFrom is not null && (batch.IsTransactional || isRecent));
     }
 
     private void Overwrite(LogSegment segment, LogPlace place, ReadOnlySpan<byte> batches, long maxTimestamp)

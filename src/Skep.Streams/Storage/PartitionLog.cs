@@ -308,6 +308,12 @@ internal sealed partial class PartitionLog
                 Transactions.MarkStale(End.Offset);
             }
 
+            if (_journal is null && batch.BaseOffset > End.Offset)
+            {
+                // Until the skipped batches are repaired, this log would store their retries a second time.
+                _toVerify.Add((End.Offset, batch.BaseOffset));
+            }
+
             if (Placeholder.Is(batch))
             {
                 NotePlaceholder(batch.BaseOffset, batch.LastOffset + 1);

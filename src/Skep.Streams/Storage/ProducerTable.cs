@@ -33,6 +33,9 @@ internal readonly record struct LoggedMarker(short Epoch, int CoordinatorEpoch, 
 /// </summary>
 internal sealed class ProducerTable
 {
+    /// <summary>How long an idle producer is remembered.</summary>
+    public const long ExpiryMs = TimeSpan.MillisecondsPerDay;
+
     /// <summary>Clients have at most five requests in flight. One more gives the next sequence if all five are truncated.</summary>
     private const int MaxBatches = 6;
 

@@ -201,6 +201,37 @@ public sealed class Corrupt_replicas
     });
 
     [Fact]
+    public void Recognize_the_retry_of_a_batch_that_a_salvage_skipped() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3], ("segment.bytes", "100000"));
+        partition.Write(1);
+        byte[] batch = Batches.Numbered(7, 0, 0, "the only batch");
+        Write Send()
+        {
+            var write = new Write();
+            partition.AtALeader(replica => replica.Append(batch.ToArray(), acks: -1, TimeSpan.MaxValue, write));
+            cluster.Scheduler.Run(0.5);
+            return write;
+        }
+
+        Write first = Send();
+        partition.Write(2);
+        cluster[2].Stop();
+        string segment = cluster[2].Segments()[0];
+        cluster[2].Flip(segment, cluster[2].Disk.Files.Content(segment).AsSpan().IndexOf("the only batch"u8));
+        cluster[2].Flip("partitions", 30);
+        cluster.Heal();
+        cluster.Scheduler.Run(1);
+        cluster[1].Stop();
+        cluster.Until("broker 2 leads", () => partition.State.Leader == 2);
+        cluster.Scheduler.Run(0.5);
+
+        Write retry = Send();
+
+        Assert.Equal((0, first.BaseOffset), (retry.Error, retry.BaseOffset));
+    });
+
+    [Fact]
     public void Know_after_a_restart_what_an_interrupted_repair_has_left() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
     {
         ModelPartition partition = Filled(cluster);

@@ -290,6 +290,7 @@ internal sealed partial class LocalBroker
             }
         }
 
+        report.LogEnds.AddRange(ListUnassignedLogs());
         report.HighWatermarks.AddRange(ListHighWatermarks());
         Managers.Send(new BrokerMessage { Disk = report });
     }

@@ -40,6 +40,20 @@ internal sealed partial class LocalBroker
     private bool WasReassigned(PartitionId id, PartitionState state) =>
         state.IsRecovering && (_directory.GivenAway.Contains(id) || _directory.Moves.MayHaveOtherReplicas(id, state.Recovered));
 
+    // The logs of partitions without a leader that are not assigned here. Recovered metadata may be older than their assignment.
+    private IEnumerable<LogEnd> ListUnassignedLogs()
+    {
+        foreach (PartitionLog log in _directory.Logs.Where(log => Find(log.Id) is null && _directory.HasRecords(log.Id)))
+        {
+            if (Metadata.Find(log.Id.Topic)?.Partitions.ElementAtOrDefault(log.Id.Index) is { Leader: PartitionState.NoLeader } state)
+            {
+                LogEnd end = Replica.DescribeEnd(log, state);
+                end.Partition = Key(log.Id);
+                yield return end;
+            }
+        }
+    }
+
     // Delete replicas that were reassigned. States from before this broker's start never get here, and outdated ones are skipped, so no
     // other broker needs these records.
     private void DeleteReassigned(StreamsMetadata before, StreamsMetadata now)

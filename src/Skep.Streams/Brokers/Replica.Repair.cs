@@ -48,14 +48,24 @@ internal sealed partial class Replica
         {
             lock (_log.Gate)
             {
-                return State is not { Leader: PartitionState.NoLeader } state ? null : new LogEnd
-                {
-                    LeaderEpoch = state.LeaderEpoch,
-                    LastEpoch = _log.LastEpoch,
-                    EndOffset = End,
-                    IsStartUncertain = _log.IsStartUncertain,
-                };
+                return State is { Leader: PartitionState.NoLeader } state ? DescribeEnd(_log, state) : null;
             }
+        }
+    }
+
+    /// <summary>What the managers need to compare a log with the partition's others.</summary>
+    public static LogEnd DescribeEnd(PartitionLog log, PartitionState state)
+    {
+        lock (log.Gate)
+        {
+            return new LogEnd
+            {
+                LeaderEpoch = state.LeaderEpoch,
+                LastEpoch = log.LastEpoch,
+                StartOffset = log.Start,
+                EndOffset = log.End.Offset,
+                IsStartUncertain = log.IsStartUncertain,
+            };
         }
     }
 

@@ -40,25 +40,19 @@ internal sealed class BrokerReports
     public StreamsCommand? ElectLongest(StreamsMetadata metadata, Topic topic, int index)
     {
         PartitionState state = topic.Partitions[index];
-        var logs = new List<(BrokerEpoch Broker, LogEnd End)>();
-        foreach (int broker in state.Replicas.Where(metadata.IsAlive))
+        ReportedLog[] logs = LogsOf(state.Replicas, metadata, topic, index);
+        if (logs.Length == 0 || logs.Length < state.Replicas.Count(metadata.IsAlive))
         {
-            if (_reports.GetValueOrDefault(broker) is not { } report || report.Epoch != metadata.Brokers[broker].Record.Epoch
-                || report.LogEnds[new PartitionId(topic.Id, index)].FirstOrDefault(e => e.LeaderEpoch == state.LeaderEpoch) is not { } end)
-            {
-                return null;
-            }
-
-            logs.Add((new BrokerEpoch { Broker = broker, Epoch = report.Epoch }, end));
+            return null;
         }
 
-        return logs.Count == 0 ? null : new StreamsCommand
+        return new StreamsCommand
         {
             Elect = new ElectLeader
             {
                 Partition = new PartitionKey { Topic = Wire.Bytes(topic.Id), Index = index },
                 IsUnclean = true,
-                Longest = logs.MaxBy(static l => (l.End.LastEpoch, l.End.EndOffset, !l.End.IsStartUncertain)).Broker,
+                Longest = Longest(logs).Broker,
                 LeaderEpoch = state.LeaderEpoch,
                 MinNextOffset = metadata.Level < StreamsLevel.Fourth ? 0
                     : logs.Select(static l => l.End.EndOffset).Concat([state.MinNextOffset, HighestCommitted(new(topic.Id, index))]).Max()
@@ -71,25 +65,69 @@ internal sealed class BrokerReports
     public IEnumerable<StreamsCommand> DueElections(StreamsMetadata metadata) => metadata.Topics.Values.SelectMany(
         topic => Enumerable.Range(0, topic.Partitions.Length)
             .Where(i => topic.Partitions[i].InSync.IsEmpty && EligibleReplicas.NeedsLongestLog(topic.Partitions[i], metadata.IsAlive))
-            .Select(i => topic.Partitions[i].IsRecovering ? ElectAfterRecovery(metadata, topic, i) : ElectLongest(metadata, topic, i))
+            .Select(i => ElectAutomatically(metadata, topic, i))
             .OfType<StreamsCommand>());
 
-    /// <summary>
-    /// Whether a replica knows of a reassignment that the recovered metadata lacks. All the replicas that it names may then be outdated.
-    /// </summary>
-    public bool WasReassigned(Topic topic, int index) => topic.Partitions[index].Recovered.Any(
-        broker => _reports.GetValueOrDefault(broker)?.LogEnds[new(topic.Id, index)].Any(static end => end.WasReassigned) == true);
-
-    private StreamsCommand? ElectAfterRecovery(StreamsMetadata metadata, Topic topic, int index)
+    /// <summary>Why the election of the longest log would lose records that another broker has.</summary>
+    public ElectionRisk RiskOf(StreamsMetadata metadata, Topic topic, int index)
     {
-        // Reports arrive concurrently. Only when there is an election has every replica reported, so the moves are checked after that.
+        PartitionState state = topic.Partitions[index];
+        bool knowsOfMove = state.Recovered.Any(
+            broker => _reports.GetValueOrDefault(broker)?.LogEnds[new(topic.Id, index)].Any(static end => end.WasReassigned) == true);
+        if (knowsOfMove || (state.IsRecovering && LeftOut(metadata, topic, index).Length > 0))
+        {
+            return ElectionRisk.Reassigned;
+        }
+
+        ReportedLog[] logs = LogsOf(state.Replicas, metadata, topic, index);
+        bool lacksFirstRecords = logs.Length > 0 && Longest(logs).End is { IsStartUncertain: true } longest
+            && logs.Any(log => log.End.StartOffset < Math.Min(longest.StartOffset, log.End.EndOffset));
+        return lacksFirstRecords ? ElectionRisk.LacksFirstRecords : ElectionRisk.None;
+    }
+
+    /// <summary>The live brokers that the partition is not assigned to, and that have later records than any live replica.</summary>
+    public int[] LeftOut(StreamsMetadata metadata, Topic topic, int index)
+    {
+        PartitionState state = topic.Partitions[index];
+        ReportedLog[] assigned = LogsOf(state.Replicas, metadata, topic, index);
+        return
+        [
+            .. LogsOf(metadata.Brokers.Keys.Except(state.Replicas), metadata, topic, index)
+                .Where(log => assigned.Length > 0 && log.Length.CompareTo(Longest(assigned).Length) > 0)
+                .Select(static log => log.Broker.Broker),
+        ];
+    }
+
+    private static ReportedLog Longest(ReportedLog[] logs) => logs.MaxBy(static log => (log.Length, !log.End.IsStartUncertain))!;
+
+    // Of those brokers that are alive, and have reported since they started and since the partition lost its leader.
+    private ReportedLog[] LogsOf(IEnumerable<int> brokers, StreamsMetadata metadata, Topic topic, int index)
+    {
+        int leaderEpoch = topic.Partitions[index].LeaderEpoch;
+        var logs = new List<ReportedLog>();
+        foreach (int broker in brokers.Where(metadata.IsAlive))
+        {
+            if (_reports.GetValueOrDefault(broker) is { } report && report.Epoch == metadata.Brokers[broker].Record.Epoch
+                && report.LogEnds[new PartitionId(topic.Id, index)].FirstOrDefault(e => e.LeaderEpoch == leaderEpoch) is { } end)
+            {
+                logs.Add(new ReportedLog(new BrokerEpoch { Broker = broker, Epoch = report.Epoch }, end));
+            }
+        }
+
+        return [.. logs];
+    }
+
+    private StreamsCommand? ElectAutomatically(StreamsMetadata metadata, Topic topic, int index)
+    {
+        // Reports arrive concurrently. Only when there is an election has every replica reported, so the risk is checked after that.
         StreamsCommand? election = ElectLongest(metadata, topic, index);
-        if (election is null || WasReassigned(topic, index))
+        if (election is null || RiskOf(metadata, topic, index) != ElectionRisk.None)
         {
             return null;
         }
 
-        bool mayHaveLostTail = topic.Settings.Log.IsLazy || !topic.Partitions[index].Recovered.All(HasNoFault);
+        PartitionState state = topic.Partitions[index];
+        bool mayHaveLostTail = !state.IsRecovering || topic.Settings.Log.IsLazy || !state.Recovered.All(HasNoFault);
         if (!mayHaveLostTail)
         {
             election.Elect.MinNextOffset = 0;
@@ -99,6 +137,11 @@ internal sealed class BrokerReports
     }
 
     private bool HasNoFault(int broker) => FaultsOf(broker) is { } faults && faults.All(static fault => fault.IsResolved);
+
+    private sealed record ReportedLog(BrokerEpoch Broker, LogEnd End)
+    {
+        public (int Epoch, long Offset) Length => (End.LastEpoch, End.EndOffset);
+    }
 
     private sealed record Report(long Epoch, IReadOnlyList<BrokerFault> Faults, ILookup<PartitionId, LogEnd> LogEnds)
     {

@@ -17,6 +17,9 @@ internal sealed class MoveCalls(
     /// <summary>Makes the command that elects a partition's longest log; null if a live replica does not report its own.</summary>
     public Func<Guid, int, Task<StreamsCommand?>>? ElectLongest { get; init; }
 
+    /// <summary>Returns the unassigned brokers that have later records of a partition than its replicas.</summary>
+    public Func<StreamsMetadata, Topic, int, int[]> LeftOut { get; init; } = static (_, _, _) => [];
+
     /// <summary>Returns the problems of brokers and partitions.</summary>
     public Func<StreamsFindings>? Findings { get; init; }
 
@@ -80,9 +83,21 @@ internal sealed class MoveCalls(
             return await ProposeAsync(name, index, key => new StreamsCommand { Elect = new() { Partition = key, IsUnclean = isUnclean } });
         }
 
-        return await ElectLongest(topic.Id, index) is { } command
-            ? await propose(command, default)
-            : new Outcome(KafkaError.EligibleLeadersNotAvailable, "a live replica has not reported where its log ends; try again");
+        if (await ElectLongest(topic.Id, index) is not { } command)
+        {
+            return new Outcome(KafkaError.EligibleLeadersNotAvailable, "a live replica has not reported where its log ends; try again");
+        }
+
+        if (LeftOut(now, topic, index) is [_, ..] leftOut)
+        {
+            return new Outcome(
+                KafkaError.EligibleLeadersNotAvailable,
+                $"broker {leftOut[0]} has later records than its replicas, but is not one of them. Add it first: swarmctl streams "
+                    + $"reassign {name} --partition {index} --to {string.Join(',', state.Replicas.Concat(leftOut))}. "
+                    + "To give those records up, stop that broker instead");
+        }
+
+        return await propose(command, default);
     }
 
     private async Task<AlterPartitionReassignmentsResponse> MoveAsync(AlterPartitionReassignmentsRequest request)

@@ -31,7 +31,7 @@ public sealed partial class StreamsService
     {
         Refusals = _refused.Current(Now),
         FindNode = FindNode,
-        WasReassigned = Reports.WasReassigned,
+        RiskOf = Reports.RiskOf,
         OfMirrors = MirrorFindings,
         OfTransactions = topic => TransactionFindings.Of(Transactions.InProgress(), Metadata, topic, Transactions.NowMs),
     };

@@ -73,6 +73,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         _moves = new MoveCalls(() => _machine.Current, ProposeAndSpreadAsync, Mover.CapacityOf, guard)
         {
             ElectLongest = ElectLongestAsync,
+            LeftOut = Reports.LeftOut,
             Findings = Findings,
         };
         _ticker = time.CreateTimer(static me => ((StreamsService)me!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

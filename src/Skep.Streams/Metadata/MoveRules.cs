@@ -87,7 +87,11 @@ internal static class MoveRules
             }
 
             state = state with { InSync = [longest.Broker], MinNextOffset = Math.Max(state.MinNextOffset, command.MinNextOffset) };
-            changes.Records.Add(Unclean(topic, index, PartitionMoves.Lead(state, longest.Broker)));
+            state = PartitionMoves.Lead(state, longest.Broker);
+
+            // The elected replica may be all that a move waits for. Managers of earlier levels do not check that.
+            state = now.Level >= StreamsLevel.Fourth ? PartitionDecisions.Elect(state, now.IsAlive) : state;
+            changes.Records.Add(Unclean(topic, index, state));
             return default;
         }
 

@@ -1,3 +1,4 @@
+using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.V1;
@@ -8,7 +9,7 @@ namespace Skep.Streams.Monitoring;
 internal static class PartitionTexts
 {
     /// <summary>The rest of a sentence that begins with the partition.</summary>
-    public static string Of(StreamsMetadata metadata, Topic topic, int index, bool wasReassigned)
+    public static string Of(StreamsMetadata metadata, Topic topic, int index, ElectionRisk risk)
     {
         PartitionState state = topic.Partitions[index];
         if (state.Leader == PartitionState.NoLeader && topic.IsReplaced)
@@ -17,9 +18,16 @@ internal static class PartitionTexts
                 + $"swarmctl streams delete {topic.Name}";
         }
 
-        if (state.Leader == PartitionState.NoLeader && wasReassigned)
+        if (state.Leader == PartitionState.NoLeader && risk == ElectionRisk.Reassigned)
         {
             return $"has no leader: {AfterUnknownMove(metadata, topic, index)}";
+        }
+
+        if (risk == ElectionRisk.LacksFirstRecords && state.InSync.IsEmpty && EligibleReplicas.NeedsLongestLog(state, metadata.IsAlive))
+        {
+            return "has no leader: the broker with the longest log was salvaged, and lacks earlier records that another replica has. "
+                + $"To give those up, elect it: swarmctl streams elect {topic.Name} --partition {index} --unclean. To keep them and "
+                + "give up its last records instead, first stop the brokers that report a corrupt data directory";
         }
 
         if (state.Leader == PartitionState.NoLeader)

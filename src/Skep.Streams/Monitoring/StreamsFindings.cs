@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
 using Skep.V1;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
@@ -27,8 +28,8 @@ internal sealed class StreamsFindings(
     /// <summary>Returns a node by its ID; null if it is not in the cluster.</summary>
     public Func<string, Node?> FindNode { get; init; } = static _ => new();
 
-    /// <summary>Whether a partition without a leader has moved to brokers that the metadata does not name.</summary>
-    public Func<Topic, int, bool> WasReassigned { get; init; } = static (_, _) => false;
+    /// <summary>Why a partition without a leader gets none automatically.</summary>
+    public Func<StreamsMetadata, Topic, int, ElectionRisk> RiskOf { get; init; } = static (_, _, _) => ElectionRisk.None;
 
     /// <summary>The counts of the whole cluster, and a few findings of each kind.</summary>
     public StreamsStatus OfCluster()
@@ -198,7 +199,7 @@ internal sealed class StreamsFindings(
             Partition = p.Index,
         });
 
-    private string Describe(Topic topic, int index) => PartitionTexts.Of(metadata, topic, index, WasReassigned(topic, index));
+    private string Describe(Topic topic, int index) => PartitionTexts.Of(metadata, topic, index, RiskOf(metadata, topic, index));
 
     private sealed record Found(string Kind, Func<string> Text)
     {

@@ -1,3 +1,4 @@
+using Skep.Kafka;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.V1;
@@ -136,6 +137,28 @@ public sealed class Brokers_that_are_away
     });
 
     [Fact]
+    public void An_unclean_election_does_not_leave_out_a_live_broker_with_later_records() => SimulatedCluster.ForSeeds(3, 2, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1]);
+        partition.Write(5);
+        cluster[1].Kill();
+        cluster.Until("it is offline", () => partition.State.Leader == PartitionState.NoLeader);
+        partition.Move(2);
+        Assert.Equal(0, ElectUnclean(cluster, at: 2).ErrorCode);
+        cluster.Until("the move ends", () => partition.State is { Leader: 2, IsMoving: false });
+        cluster[2].Kill();
+        cluster[2].Disk.Files = new();
+        cluster.Until("it is offline again", () => partition.State.Leader == PartitionState.NoLeader);
+        cluster.Heal();
+
+        Assert.Contains("reassign topic1 --partition 0 --to 2,1.", ElectUnclean(cluster, at: 2).ErrorMessage, StringComparison.Ordinal);
+
+        partition.Move(2, 1);
+        Assert.Equal(0, ElectUnclean(cluster, at: 2).ErrorCode);
+        partition.CheckAllReplicas();
+    });
+
+    [Fact]
     public void One_that_returns_to_many_partitions_costs_slow_managers_one_command_each() => SimulatedCluster.ForSeeds(1, 3, cluster =>
     {
         const int Partitions = 300;
@@ -154,6 +177,13 @@ public sealed class Brokers_that_are_away
         cluster.Scheduler.Run(3);
         Assert.InRange(cluster.Managers.Commands - before, Partitions, Partitions + 20);
     });
+
+    private static ElectedPartition ElectUnclean(SimulatedCluster cluster, int at)
+    {
+        cluster.Scheduler.Run(2);
+        var request = new ElectLeadersRequest { ElectionType = 1, TopicPartitions = [new() { Topic = "topic1", Partitions = [0] }] };
+        return cluster.ClientOf(at).Ask<ElectLeadersResponse>(2, request)!.ReplicaElectionResults[0].PartitionResult[0];
+    }
 
     private static ModelPartition DieOneByOne(SimulatedCluster cluster, params (string, string)[] settings)
     {

@@ -146,7 +146,7 @@ public sealed class Partitions_after_a_cluster_restore
         Start(2);
 
         Assert.Equal(PartitionState.NoLeader, _managers.Partition(1).Leader);
-        string text = PartitionTexts.Of(_managers.State, _managers.State.Find("a")!, 0, wasReassigned: false);
+        string text = PartitionTexts.Of(_managers.State, _managers.State.Find("a")!, 0, ElectionRisk.None);
         Assert.Contains("Upgrade all nodes", text, StringComparison.Ordinal);
         _managers.Elect(1, isUnclean: true);
         Assert.Equal(1, _managers.Partition(1).Leader);
@@ -166,21 +166,38 @@ public sealed class Partitions_after_a_cluster_restore
     {
         _managers.Create("a", 1, [1, 2]);
         _managers.Restore();
-        var reports = new BrokerReports();
-        foreach (int broker in (int[])[1, 2])
-        {
-            Start(broker);
-            var end = new LogEnd
-            {
-                Partition = new() { Topic = Wire.Bytes(ManagersAtWork.Id(1)) },
-                LeaderEpoch = _managers.Partition(1).LeaderEpoch,
-                EndOffset = 100,
-                IsStartUncertain = broker == 1,
-            };
-            reports.Put(broker, _managers.EpochOf(broker), new() { LogEnds = { end } });
-        }
+        BrokerReports reports = Report(new() { EndOffset = 100, IsStartUncertain = true }, new() { EndOffset = 100 });
 
         Assert.Equal(2, Assert.Single(reports.DueElections(_managers.State)).Elect.Longest.Broker);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(40, true)]
+    public void Elect_a_salvaged_log_only_if_no_replica_has_earlier_records(long otherStart, bool isElected)
+    {
+        _managers.Create("a", 1, [1, 2]);
+        _managers.Restore();
+        var salvaged = new LogEnd { StartOffset = 40, EndOffset = 100, IsStartUncertain = true };
+
+        BrokerReports reports = Report(salvaged, new() { StartOffset = otherStart, EndOffset = 90 });
+
+        Assert.Equal(isElected, reports.DueElections(_managers.State).Any());
+        Assert.Equal(!isElected, Describe(reports).Contains("lacks earlier records", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(101, false)]
+    public void Elect_no_replica_while_an_unassigned_broker_has_later_records(long unassignedEnd, bool isElected)
+    {
+        _managers.Create("a", 1, [1, 2]);
+        _managers.Restore();
+
+        BrokerReports reports = Report(new() { EndOffset = 100 }, new() { EndOffset = 90 }, new() { EndOffset = unassignedEnd });
+
+        Assert.Equal(isElected, reports.DueElections(_managers.State).Any());
+        Assert.Equal(!isElected, Describe(reports).Contains("it was reassigned after", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -190,7 +207,7 @@ public sealed class Partitions_after_a_cluster_restore
         _managers.Restore();
         Start(1);
 
-        string text = PartitionTexts.Of(_managers.State, _managers.State.Find("a")!, 0, wasReassigned: true);
+        string text = PartitionTexts.Of(_managers.State, _managers.State.Find("a")!, 0, ElectionRisk.Reassigned);
 
         Assert.Matches("First start or rejoin the brokers 2, 3, .* --to BROKERS\\. .*loses the records of any broker", text);
     }
@@ -202,6 +219,28 @@ public sealed class Partitions_after_a_cluster_restore
         var backup = new StreamsBackup { Records = { state.ToRecords() } };
         _ = RestoredStreams.Groups(backup, now);
         return StreamsMetadata.Empty.With(new StreamsRecords { IsWhole = true, Records = { backup.Records } });
+    }
+
+    // Starts the brokers 1, 2 and so on, and has each report one of the logs.
+    private BrokerReports Report(params LogEnd[] logs)
+    {
+        var reports = new BrokerReports();
+        for (int broker = 1; broker <= logs.Length; broker++)
+        {
+            Start(broker);
+            LogEnd log = logs[broker - 1];
+            log.Partition = new() { Topic = Wire.Bytes(ManagersAtWork.Id(1)) };
+            log.LeaderEpoch = _managers.Partition(1).LeaderEpoch;
+            reports.Put(broker, _managers.EpochOf(broker), new() { LogEnds = { log } });
+        }
+
+        return reports;
+    }
+
+    private string Describe(BrokerReports reports)
+    {
+        Topic topic = _managers.State.Find("a")!;
+        return PartitionTexts.Of(_managers.State, topic, 0, reports.RiskOf(_managers.State, topic, 0));
     }
 
     private void RestoreFirstLevel()

@@ -277,6 +277,7 @@ internal sealed partial class LocalBroker
 
         (_isReportDue, _reported) = (false, (Faults.Version, Now));
         var report = new BrokerDisk { TotalBytes = Disk.TotalBytes, FreeBytes = Disk.FreeBytes, Faults = { Faults.List() } };
+        report.LacksMetadata = ReferenceEquals(Metadata, StreamsMetadata.Empty);
         report.Partitions.AddRange(_replicas.Values
             .Select(static r => new PartitionSize { Partition = Key(r.Id), SizeBytes = r.SizeBytes })
             .Where(static s => s.SizeBytes > 0).OrderByDescending(static s => s.SizeBytes).Take(MaxReportedSizes));

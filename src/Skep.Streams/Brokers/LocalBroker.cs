@@ -232,7 +232,13 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             LogAlive(_logger, self.Id);
         }
 
+        bool isFirst = ReferenceEquals(Metadata, StreamsMetadata.Empty);
         Volatile.Write(ref _metadata, metadata);
+        if (isFirst || ListUnassignedLogs().Any())
+        {
+            _isReportDue = true;
+        }
+
         foreach ((int suspect, long epoch) in _suspects)
         {
             if (!metadata.IsAlive(suspect) || metadata.Brokers[suspect].Record.Epoch != epoch)

@@ -49,7 +49,11 @@ internal sealed partial class Replica
                     break;
             }
 
-            if (FitsTransaction(read, guard, mayBeDeposed, result))
+            if (read.ProducerId >= 0 && _log.MayLackProducers)
+            {
+                result.Complete(KafkaError.StorageError, "the leader is repairing its log, and cannot tell yet whether this is a retry");
+            }
+            else if (FitsTransaction(read, guard, mayBeDeposed, result))
             {
                 AppendAtEnd(batch.Span, acks, expires, result);
             }

@@ -11,11 +11,18 @@ internal sealed class BrokerReports
 {
     private readonly ConcurrentDictionary<int, Report> _reports = [];
 
-    public void Put(int broker, long epoch, BrokerDisk disk) => _reports[broker] = new Report(
-        epoch, disk.Faults, disk.LogEnds.ToLookup(static e => new PartitionId(Wire.Id(e.Partition.Topic), e.Partition.Index)))
+    public void Put(int broker, long epoch, BrokerDisk disk)
     {
-        HighWatermarks = disk.HighWatermarks,
-    };
+        // A broker that has just restarted still has the unassigned logs that it reported before.
+        ILookup<PartitionId, LogEnd> logEnds = disk.LacksMetadata && _reports.GetValueOrDefault(broker) is { } before
+            ? before.LogEnds
+            : disk.LogEnds.ToLookup(static e => new PartitionId(Wire.Id(e.Partition.Topic), e.Partition.Index));
+        _reports[broker] = new Report(epoch, disk.Faults, logEnds)
+        {
+            HighWatermarks = disk.HighWatermarks,
+            LacksMetadata = disk.LacksMetadata,
+        };
+    }
 
     public void Clear() => _reports.Clear();
 
@@ -40,7 +47,7 @@ internal sealed class BrokerReports
     public StreamsCommand? ElectLongest(StreamsMetadata metadata, Topic topic, int index)
     {
         PartitionState state = topic.Partitions[index];
-        ReportedLog[] logs = LogsOf(state.Replicas, metadata, topic, index);
+        ReportedLog[] logs = ReplicaLogs(metadata, topic, index);
         if (logs.Length == 0 || logs.Length < state.Replicas.Count(metadata.IsAlive))
         {
             return null;
@@ -72,43 +79,61 @@ internal sealed class BrokerReports
     public ElectionRisk RiskOf(StreamsMetadata metadata, Topic topic, int index)
     {
         PartitionState state = topic.Partitions[index];
-        bool knowsOfMove = state.Recovered.Any(
-            broker => _reports.GetValueOrDefault(broker)?.LogEnds[new(topic.Id, index)].Any(static end => end.WasReassigned) == true);
-        if (knowsOfMove || (state.IsRecovering && LeftOut(metadata, topic, index).Length > 0))
+        bool knowsOfMove = state.Recovered.Any(broker => LastReported(broker, topic, index)?.WasReassigned == true);
+        ReportedLog[] logs = ReplicaLogs(metadata, topic, index);
+        if (knowsOfMove || logs.Length == 0)
         {
-            return ElectionRisk.Reassigned;
+            return new ElectionRisk(knowsOfMove);
         }
 
-        ReportedLog[] logs = LogsOf(state.Replicas, metadata, topic, index);
-        bool lacksFirstRecords = logs.Length > 0 && Longest(logs).End is { IsStartUncertain: true } longest
-            && logs.Any(log => log.End.StartOffset < Math.Min(longest.StartOffset, log.End.EndOffset));
-        return lacksFirstRecords ? ElectionRisk.LacksFirstRecords : ElectionRisk.None;
+        // Later records on another broker prove a move, also if that broker has since stopped, or was added by the operator.
+        ReportedLog[] recovered = Array.FindAll(logs, log => state.Recovered.Contains(log.Broker.Broker));
+        bool hasMoved = state.IsRecovering
+            && metadata.Brokers.Keys.Except(state.Recovered).Any(broker => IsLater(LastReported(broker, topic, index), recovered));
+
+        ReportedLog longest = Longest(logs);
+        bool lacksFirstRecords = longest.End.IsStartUncertain
+            && logs.Any(log => log.End.HasStartOffset && log.End.StartOffset < Math.Min(longest.End.StartOffset, log.End.EndOffset));
+        return new ElectionRisk(hasMoved, lacksFirstRecords ? longest.Broker.Broker : null);
     }
 
     /// <summary>The live brokers that the partition is not assigned to, and that have later records than any live replica.</summary>
     public int[] LeftOut(StreamsMetadata metadata, Topic topic, int index)
     {
-        PartitionState state = topic.Partitions[index];
-        ReportedLog[] assigned = LogsOf(state.Replicas, metadata, topic, index);
+        ReportedLog[] logs = ReplicaLogs(metadata, topic, index);
         return
         [
-            .. LogsOf(metadata.Brokers.Keys.Except(state.Replicas), metadata, topic, index)
-                .Where(log => assigned.Length > 0 && log.Length.CompareTo(Longest(assigned).Length) > 0)
-                .Select(static log => log.Broker.Broker),
+            .. metadata.Brokers.Keys.Except(topic.Partitions[index].Replicas)
+                .Where(broker => metadata.IsAlive(broker) && IsLater(LastReported(broker, topic, index), logs)),
         ];
     }
 
-    private static ReportedLog Longest(ReportedLog[] logs) => logs.MaxBy(static log => (log.Length, !log.End.IsStartUncertain))!;
+    private static (int Epoch, long Offset) LengthOf(LogEnd log) => (log.LastEpoch, log.EndOffset);
 
-    // Of those brokers that are alive, and have reported since they started and since the partition lost its leader.
-    private ReportedLog[] LogsOf(IEnumerable<int> brokers, StreamsMetadata metadata, Topic topic, int index)
+    private static ReportedLog Longest(ReportedLog[] logs) => logs.MaxBy(static log => (LengthOf(log.End), !log.End.IsStartUncertain))!;
+
+    // A log whose records were all deleted has no last epoch, but it is not older than one that ends before its start.
+    private static bool IsLater(LogEnd? log, ReportedLog[] others) => log is { EndOffset: > 0 } && others.Length > 0
+        && others.All(other => LengthOf(log).CompareTo(LengthOf(other.End)) > 0 && log.EndOffset > other.End.StartOffset);
+
+    private LogEnd? LastReported(int broker, Topic topic, int index) =>
+        _reports.GetValueOrDefault(broker)?.LogEnds[new(topic.Id, index)].FirstOrDefault();
+
+    // The report of a broker's present run, if it lists the logs.
+    private Report? CurrentReport(StreamsMetadata metadata, int broker) =>
+        _reports.GetValueOrDefault(broker) is { LacksMetadata: false } report && report.Epoch == metadata.Brokers[broker].Record.Epoch
+            ? report
+            : null;
+
+    // Of the live replicas that have reported since the partition lost its leader.
+    private ReportedLog[] ReplicaLogs(StreamsMetadata metadata, Topic topic, int index)
     {
-        int leaderEpoch = topic.Partitions[index].LeaderEpoch;
+        PartitionState state = topic.Partitions[index];
         var logs = new List<ReportedLog>();
-        foreach (int broker in brokers.Where(metadata.IsAlive))
+        foreach (int broker in state.Replicas.Where(metadata.IsAlive))
         {
-            if (_reports.GetValueOrDefault(broker) is { } report && report.Epoch == metadata.Brokers[broker].Record.Epoch
-                && report.LogEnds[new PartitionId(topic.Id, index)].FirstOrDefault(e => e.LeaderEpoch == leaderEpoch) is { } end)
+            if (CurrentReport(metadata, broker) is { } report
+                && report.LogEnds[new PartitionId(topic.Id, index)].FirstOrDefault(e => e.LeaderEpoch == state.LeaderEpoch) is { } end)
             {
                 logs.Add(new ReportedLog(new BrokerEpoch { Broker = broker, Epoch = report.Epoch }, end));
             }
@@ -119,14 +144,14 @@ internal sealed class BrokerReports
 
     private StreamsCommand? ElectAutomatically(StreamsMetadata metadata, Topic topic, int index)
     {
-        // Reports arrive concurrently. Only when there is an election has every replica reported, so the risk is checked after that.
+        // Reports arrive concurrently. So the risk is checked last, when all that it depends on have arrived.
+        PartitionState state = topic.Partitions[index];
         StreamsCommand? election = ElectLongest(metadata, topic, index);
-        if (election is null || RiskOf(metadata, topic, index) != ElectionRisk.None)
+        if (election is null || (state.IsRecovering && !HaveAllReported(metadata)) || RiskOf(metadata, topic, index) != default)
         {
             return null;
         }
 
-        PartitionState state = topic.Partitions[index];
         bool mayHaveLostTail = !state.IsRecovering || topic.Settings.Log.IsLazy || !state.Recovered.All(HasNoFault);
         if (!mayHaveLostTail)
         {
@@ -136,15 +161,17 @@ internal sealed class BrokerReports
         return election;
     }
 
+    private bool HaveAllReported(StreamsMetadata metadata) =>
+        metadata.Brokers.Keys.Where(metadata.IsAlive).All(broker => CurrentReport(metadata, broker) is not null);
+
     private bool HasNoFault(int broker) => FaultsOf(broker) is { } faults && faults.All(static fault => fault.IsResolved);
 
-    private sealed record ReportedLog(BrokerEpoch Broker, LogEnd End)
-    {
-        public (int Epoch, long Offset) Length => (End.LastEpoch, End.EndOffset);
-    }
+    private sealed record ReportedLog(BrokerEpoch Broker, LogEnd End);
 
     private sealed record Report(long Epoch, IReadOnlyList<BrokerFault> Faults, ILookup<PartitionId, LogEnd> LogEnds)
     {
         public IReadOnlyList<HighWatermarks> HighWatermarks { get; init; } = [];
+
+        public bool LacksMetadata { get; init; }
     }
 }

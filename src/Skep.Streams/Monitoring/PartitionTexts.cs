@@ -18,16 +18,16 @@ internal static class PartitionTexts
                 + $"swarmctl streams delete {topic.Name}";
         }
 
-        if (state.Leader == PartitionState.NoLeader && risk == ElectionRisk.Reassigned)
+        if (state.Leader == PartitionState.NoLeader && risk.WasReassigned)
         {
             return $"has no leader: {AfterUnknownMove(metadata, topic, index)}";
         }
 
-        if (risk == ElectionRisk.LacksFirstRecords && state.InSync.IsEmpty && EligibleReplicas.NeedsLongestLog(state, metadata.IsAlive))
+        if (risk.Salvaged is { } salvaged && state.InSync.IsEmpty && EligibleReplicas.NeedsLongestLog(state, metadata.IsAlive))
         {
-            return "has no leader: the broker with the longest log was salvaged, and lacks earlier records that another replica has. "
-                + $"To give those up, elect it: swarmctl streams elect {topic.Name} --partition {index} --unclean. To keep them and "
-                + "give up its last records instead, first stop the brokers that report a corrupt data directory";
+            return $"has no leader: broker {salvaged} has the longest log, but has salvaged it, and lacks earlier records that another "
+                + $"replica has. To give those up, run swarmctl streams elect {topic.Name} --partition {index} --unclean. To keep them "
+                + $"and give up the last records instead, stop broker {salvaged} first";
         }
 
         if (state.Leader == PartitionState.NoLeader)

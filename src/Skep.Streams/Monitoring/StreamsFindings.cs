@@ -29,7 +29,7 @@ internal sealed class StreamsFindings(
     public Func<string, Node?> FindNode { get; init; } = static _ => new();
 
     /// <summary>Why a partition without a leader gets none automatically.</summary>
-    public Func<StreamsMetadata, Topic, int, ElectionRisk> RiskOf { get; init; } = static (_, _, _) => ElectionRisk.None;
+    public Func<StreamsMetadata, Topic, int, ElectionRisk> RiskOf { get; init; } = static (_, _, _) => default;
 
     /// <summary>The counts of the whole cluster, and a few findings of each kind.</summary>
     public StreamsStatus OfCluster()

@@ -245,7 +245,8 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
             long offset = baseOffset + records.Current.OffsetDelta;
             var record = new Record(BitConverter.ToInt32(records.Current.Value), batch.BaseTimestamp + records.Current.TimestampDelta);
             Assert.True(_known.TryAdd(offset, record) || _known[offset] == record, $"{id} had {_known[offset]} at {offset}, now {record}");
-            Assert.True(_offsets.TryAdd(record.Value, offset) || _offsets[record.Value] == offset, $"{id} has {record} twice: at {_offsets[record.Value]} and {offset}");
+            _offsets.TryAdd(record.Value, offset);
+            Assert.True(_offsets[record.Value] == offset, $"{id} has {record} twice: at {_offsets[record.Value]} and {offset}");
         }
     }
 

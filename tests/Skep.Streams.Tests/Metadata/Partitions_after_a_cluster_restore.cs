@@ -146,7 +146,7 @@ public sealed class Partitions_after_a_cluster_restore
         Start(2);
 
         Assert.Equal(PartitionState.NoLeader, _managers.Partition(1).Leader);
-        string text = PartitionTexts.Of(_managers.State, _managers.State.Find("a")!, 0, ElectionRisk.None);
+        string text = PartitionTexts.Of(_managers.State, _managers.State.Find("a")!, 0, risk: default);
         Assert.Contains("Upgrade all nodes", text, StringComparison.Ordinal);
         _managers.Elect(1, isUnclean: true);
         Assert.Equal(1, _managers.Partition(1).Leader);
@@ -183,7 +183,7 @@ public sealed class Partitions_after_a_cluster_restore
         BrokerReports reports = Report(salvaged, new() { StartOffset = otherStart, EndOffset = 90 });
 
         Assert.Equal(isElected, reports.DueElections(_managers.State).Any());
-        Assert.Equal(!isElected, Describe(reports).Contains("lacks earlier records", StringComparison.Ordinal));
+        Assert.Equal(!isElected, Describe(reports).Contains("stop broker 1 first", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -201,13 +201,68 @@ public sealed class Partitions_after_a_cluster_restore
     }
 
     [Fact]
+    public void Wait_until_every_live_broker_has_listed_its_logs()
+    {
+        _managers.Create("a", 1, [1, 2]);
+        _managers.Restore();
+        BrokerReports reports = Report(new() { EndOffset = 100 }, new() { EndOffset = 90 });
+        Start(3);
+        Assert.Empty(reports.DueElections(_managers.State));
+
+        reports.Put(3, _managers.EpochOf(3), new() { LacksMetadata = true });
+        Assert.Empty(reports.DueElections(_managers.State));
+
+        reports.Put(3, _managers.EpochOf(3), new());
+        Assert.Single(reports.DueElections(_managers.State));
+    }
+
+    [Fact]
+    public void Still_wait_for_the_operator_if_the_broker_with_later_records_restarts()
+    {
+        _managers.Create("a", 1, [1, 2]);
+        _managers.Restore();
+        BrokerReports reports = Report(new() { EndOffset = 100 }, new() { EndOffset = 90 }, new() { EndOffset = 101 });
+
+        _managers.Start("node 3", directory: 3, _managers.EpochOf(3));
+        reports.Put(3, _managers.EpochOf(3), new() { LacksMetadata = true });
+
+        Assert.False(_managers.State.IsAlive(3));
+        Assert.Empty(reports.DueElections(_managers.State));
+    }
+
+    [Fact]
+    public void Still_wait_for_the_operator_once_the_broker_with_later_records_is_assigned()
+    {
+        _managers.Create("a", 1, [1, 2]);
+        _managers.Restore();
+        Start(3);
+        _managers.Move(1, 1, 2, 3);
+
+        BrokerReports reports = Report(new() { EndOffset = 100 }, new() { EndOffset = 90 }, new() { EndOffset = 101 });
+
+        Assert.Empty(reports.DueElections(_managers.State));
+        Assert.Equal(3, reports.ElectLongest(_managers.State, _managers.State.Find("a")!, 0)!.Elect.Longest.Broker);
+    }
+
+    [Fact]
+    public void Do_not_take_deleted_records_on_an_unassigned_broker_for_later_ones()
+    {
+        _managers.Create("a", 1, [1]);
+        _managers.Restore();
+
+        BrokerReports reports = Report(new() { LastEpoch = -1, StartOffset = 90, EndOffset = 90 }, new() { LastEpoch = 3, EndOffset = 50 });
+
+        Assert.Single(reports.DueElections(_managers.State));
+    }
+
+    [Fact]
     public void Name_the_missing_brokers_and_no_reassignment_without_them_if_they_have_moved()
     {
         _managers.Create("a", 1, [1, 2]);
         _managers.Restore();
         Start(1);
 
-        string text = PartitionTexts.Of(_managers.State, _managers.State.Find("a")!, 0, ElectionRisk.Reassigned);
+        string text = PartitionTexts.Of(_managers.State, _managers.State.Find("a")!, 0, new ElectionRisk(WasReassigned: true));
 
         Assert.Matches("First start or rejoin the brokers 2, 3, .* --to BROKERS\\. .*loses the records of any broker", text);
     }

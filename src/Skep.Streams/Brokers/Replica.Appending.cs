@@ -7,6 +7,11 @@ namespace Skep.Streams.Brokers;
 /// <summary>The leader's side of a write.</summary>
 internal sealed partial class Replica
 {
+    // A repair has no time limit, and a broker that cannot be reached must not stop the producers for good.
+    private static readonly TimeSpan MaxWaitForProducers = TimeSpan.FromSeconds(30);
+
+    private TimeSpan? _lacksProducersSince;
+
     /// <summary>Appends a produced batch.</summary>
     /// <param name="batch">The batch, which has been checked. Its offset and epoch are written into it.</param>
     /// <param name="acks">-1: all in-sync replicas must have it; 1: this broker; 0: nobody.</param>
@@ -27,6 +32,11 @@ internal sealed partial class Replica
 
             RecordBatch.TryRead(batch.Span, out RecordBatch read);
             result.LogStart = Start;
+            if (read.ProducerId >= 0 && !MayCheckSequence(result))
+            {
+                return;
+            }
+
             switch (_log.Producers.Check(read, out long known))
             {
                 case SequenceResult.Repeated:
@@ -49,11 +59,7 @@ internal sealed partial class Replica
                     break;
             }
 
-            if (read.ProducerId >= 0 && _log.MayLackProducers)
-            {
-                result.Complete(KafkaError.StorageError, "the leader is repairing its log, and cannot tell yet whether this is a retry");
-            }
-            else if (FitsTransaction(read, guard, mayBeDeposed, result))
+            if (FitsTransaction(read, guard, mayBeDeposed, result))
             {
                 AppendAtEnd(batch.Span, acks, expires, result);
             }
@@ -87,6 +93,19 @@ internal sealed partial class Replica
         if (acks == -1 && !leader.HasEnoughInSync)
         {
             result.Complete(KafkaError.NotEnoughReplicas, WhyTooFew(leader));
+            return false;
+        }
+
+        return true;
+    }
+
+    // Completes the result while a repair may still bring a producer's latest batch.
+    private bool MayCheckSequence(Acknowledgement result)
+    {
+        _lacksProducersSince = _log.MayLackProducers ? _lacksProducersSince ?? _clock() : null;
+        if (_lacksProducersSince is { } since && _clock() - since < MaxWaitForProducers)
+        {
+            result.Complete(KafkaError.StorageError, "the leader is repairing its log, and cannot tell yet whether this is a retry");
             return false;
         }
 

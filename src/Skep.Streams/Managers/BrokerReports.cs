@@ -93,7 +93,7 @@ internal sealed class BrokerReports
 
         ReportedLog longest = Longest(logs);
         bool lacksFirstRecords = longest.End.IsStartUncertain
-            && logs.Any(log => log.End.HasStartOffset && log.End.StartOffset < Math.Min(longest.End.StartOffset, log.End.EndOffset));
+            && logs.Any(log => log.End.StartOffset < Math.Min(longest.End.StartOffset, log.End.EndOffset));
         return new ElectionRisk(hasMoved, lacksFirstRecords ? longest.Broker.Broker : null);
     }
 

@@ -25,9 +25,9 @@ internal static class PartitionTexts
 
         if (risk.Salvaged is { } salvaged && state.InSync.IsEmpty && EligibleReplicas.NeedsLongestLog(state, metadata.IsAlive))
         {
-            return $"has no leader: broker {salvaged} has the longest log, but has salvaged it, and lacks earlier records that another "
-                + $"replica has. To give those up, run swarmctl streams elect {topic.Name} --partition {index} --unclean. To keep them "
-                + $"and give up the last records instead, stop broker {salvaged} first";
+            return $"has no leader: broker {salvaged} has the longest log, but has salvaged it, and may lack earlier records that "
+                + $"another replica has. To give those up, run swarmctl streams elect {topic.Name} --partition {index} --unclean. "
+                + $"To keep them and give up the last records instead, stop broker {salvaged} first";
         }
 
         if (state.Leader == PartitionState.NoLeader)

@@ -232,6 +232,30 @@ public sealed class Corrupt_replicas
     });
 
     [Fact]
+    public void Make_idempotent_producers_wait_for_a_while_if_the_leader_skipped_batches() => SimulatedCluster.ForSeeds(1, 2, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2], ("segment.bytes", "1000"), ("min.insync.replicas", "1"));
+        partition.Write(20);
+        cluster[2].Stop();
+        partition.Write(20);
+        cluster[1].Stop();
+        cluster[1].Disk.Files.Delete(cluster[1].Segments()[1]);
+        cluster[1].Flip("partitions", 30);
+        cluster.Network.Block(cluster[1].Machine, cluster[2].Machine);
+        cluster[2].Start();
+        cluster.Scheduler.Run(1);
+        cluster[1].Start();
+        cluster.Until("broker 1 leads", () => partition.State.Leader == 1 && cluster[1].Broker?.Find(partition.Id) is { Leads: true });
+
+        partition.ProduceOnce();
+        Assert.Equal(KafkaError.StorageError, partition.LastError);
+
+        partition.Write(1, withinSeconds: 40);
+        cluster.Heal();
+        partition.CheckAllReplicas();
+    });
+
+    [Fact]
     public void Know_after_a_restart_what_an_interrupted_repair_has_left() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
     {
         ModelPartition partition = Filled(cluster);

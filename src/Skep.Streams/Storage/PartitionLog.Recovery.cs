@@ -293,9 +293,15 @@ internal sealed partial class PartitionLog
 
         // Skep 0.2.0 may have left truncated records at the end of a segment, which the next one replaces.
         long? NextAfter(long segment) => onDisk.GetViewBetween(segment + 1, long.MaxValue).Min is > 0 and var next ? next : null;
+
+        // A compacted file is complete, and covers the segments that it replaced, some of which may be left.
+        var latest = files.GroupBy(static s => s.BaseOffset)
+            .ToDictionary(static g => g.Key, static g => g.MaxBy(static s => s.Generation)!);
+        LogSegment SegmentOf(long baseOffset) => latest.GetValueOrDefault(baseOffset) ?? new(baseOffset);
+        int? EpochAt(long offset) => onDisk.Contains(offset) ? FirstEpochOf(SegmentOf(offset)) : null;
         if (_segments is [.., var last])
         {
-            ReadOn(last, skipsCorruption, NextAfter(last.BaseOffset));
+            ReadOn(last, skipsCorruption, NextAfter(last.BaseOffset), EpochAt);
         }
         else if (End.Offset == 0 && onDisk.Count > 0 && skipsCorruption)
         {
@@ -307,16 +313,27 @@ internal sealed partial class PartitionLog
         {
             if (_segments is not [.., var known] || known.BaseOffset < baseOffset)
             {
-                // A compacted file is complete, and covers the segments that it replaced, some of which may be left.
-                LogSegment segment = files.Where(s => s.BaseOffset == baseOffset).MaxBy(static s => s.Generation) ?? new(baseOffset);
+                LogSegment segment = SegmentOf(baseOffset);
                 _segments.Add(segment);
-                ReadOn(segment, skipsCorruption, segment.IsCompacted ? null : NextAfter(baseOffset));
+                ReadOn(segment, skipsCorruption, segment.IsCompacted ? null : NextAfter(baseOffset), EpochAt);
                 if (segment.Length == 0)
                 {
                     Forget(segment);
                 }
             }
         }
+    }
+
+    private int? FirstEpochOf(LogSegment segment)
+    {
+        using IDiskFile? file = Disk.OpenIfExists(segment.FileName(Id));
+        if (file is null)
+        {
+            return null;
+        }
+
+        using var scanner = new BatchScanner(file, file.LengthBytes, 0, segment.BaseOffset) { HasValidEpoch = static (_, _) => true };
+        return scanner.Next(out StoredBatch first) ? first.Epoch : null;
     }
 
     // A broker must start on a full disk, where even an empty file may not fit.
@@ -418,7 +435,8 @@ internal sealed partial class PartitionLog
     }
 
     // Adopts the valid batches in the last segment's file beyond its known length.
-    private void ReadOn(LogSegment segment, bool skipsCorruption, long? endOffset = null)
+    // epochAt gives the first epoch of the segment that begins at an offset, which confirms that of this file's last batch.
+    private void ReadOn(LogSegment segment, bool skipsCorruption, long? endOffset = null, Func<long, int?>? epochAt = null)
     {
         _isReadOn = true;
         IDiskFile file = FileOf(segment);
@@ -427,8 +445,7 @@ internal sealed partial class PartitionLog
             EndOffset = endOffset,
             MayStartLog = segment == _segments[0],
 
-            // Epochs never fall. One that is above the next batch's is corrupt, unless that one is.
-            HasValidEpoch = (batch, next) => batch.Epoch >= LastEpoch && !(next < batch.Epoch && next >= LastEpoch && next >= 0)
+            HasValidEpoch = (batch, next) => FitsEpochs(batch.Epoch, next ?? epochAt?.Invoke(batch.EndOffset))
                 && !(batch.BaseOffset < _expected.Offset && batch.Epoch > _expected.Epoch && skipsCorruption),
             Verifies = true,
             SkipsCorruption = skipsCorruption,
@@ -440,4 +457,7 @@ internal sealed partial class PartitionLog
             Take(segment, scanner.Read(batch).Bytes);
         }
     }
+
+    // Epochs never fall. One that is above the next batch's is corrupt, unless that one is.
+    private bool FitsEpochs(int epoch, int? next) => epoch >= LastEpoch && !(next < epoch && next >= LastEpoch && next >= 0);
 }

@@ -256,6 +256,24 @@ public sealed class Corrupt_replicas
     });
 
     [Fact]
+    public void Salvage_the_segments_after_a_batch_with_a_corrupt_epoch() => SimulatedCluster.ForSeeds(Seeds, 1, cluster =>
+    {
+        const int SecondByteOfEpoch = 13;
+        ModelPartition partition = cluster.Create([1], ("segment.bytes", "100"));
+        partition.Write(10);
+        cluster[1].Stop();
+        string name = cluster[1].Segments()[2];
+        partition.Lose(FirstBatch(cluster[1], name).From, FirstBatch(cluster[1], name).To);
+        cluster[1].Flip(name, SecondByteOfEpoch);
+        cluster[1].Flip("partitions", 30);
+
+        cluster.Heal();
+
+        partition.Write(1);
+        partition.CheckAllReplicas();
+    });
+
+    [Fact]
     public void Know_after_a_restart_what_an_interrupted_repair_has_left() => SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
     {
         ModelPartition partition = Filled(cluster);

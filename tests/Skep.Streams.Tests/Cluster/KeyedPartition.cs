@@ -185,9 +185,11 @@ internal sealed class KeyedPartition
     // because a leader aborts those that the coordinator does not know, once they have been open for some seconds.
     private void Register(Producer producer)
     {
-        string id = $"producer {producer.Id}";
-        if (_cluster.Managers.Leader.Service.Transactions.Table.Find(id) is null)
+        // The coordinator's table would not do for this check: a frozen leader applies no command, and a second one fences the producer.
+        if (!producer.IsRegistered)
         {
+            producer.IsRegistered = true;
+            string id = $"producer {producer.Id}";
             var partition = new PartitionKey { Topic = Wire.Bytes(Partition.Id.Topic), Index = Partition.Id.Index };
             _cluster.Managers.Commit(new() { Id = id, Init = new() { UnusedProducerId = producer.Id, TimeoutMs = int.MaxValue } });
             _cluster.Managers.Commit(new() { Id = id, Producer = new() { Id = producer.Id }, Add = new() { Partitions = { partition } } });
@@ -243,6 +245,8 @@ internal sealed class KeyedPartition
         public bool IsTransactional => id > 0;
 
         public int Sequence { get; set; }
+
+        public bool IsRegistered { get; set; }
 
         public string? LastError { get; set; }
 

@@ -7,7 +7,7 @@ namespace Skep.Streams.Brokers;
 /// <summary>The leader's side of a write.</summary>
 internal sealed partial class Replica
 {
-    // A repair has no time limit, and a broker that cannot be reached must not stop the producers for good.
+    // A repair has no time limit, and a broker that cannot be reached must not stop the producers permanently.
     private static readonly TimeSpan MaxWaitForProducers = TimeSpan.FromSeconds(30);
 
     private TimeSpan? _lacksProducersSince;

@@ -1,4 +1,3 @@
-using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.V1;

@@ -1,6 +1,5 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
-using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
 using Skep.V1;
 using Kind = Skep.V1.BrokerFault.Types.Kind;

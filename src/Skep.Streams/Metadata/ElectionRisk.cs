@@ -1,4 +1,4 @@
-namespace Skep.Streams.Managers;
+namespace Skep.Streams.Metadata;
 
 /// <summary>Why the election of a partition's longest log is left to the operator. The default is no reason.</summary>
 /// <param name="WasReassigned">The recovered metadata lacks a reassignment, so all the replicas that it names may be outdated.</param>

@@ -25,8 +25,8 @@ internal sealed class SimulatedProducer
     {
         (_cluster, _id, Process) = (cluster, id, new SimulatedProcess(cluster.Scheduler, $"producer {id}"));
         SimulatedClient To(Func<int> broker) => new(cluster, Process, broker) { LateShare = lateShare };
-        int Any() => 1 + cluster.Random.Next(cluster.Brokers.Length);
-        (Coordinator, _group, _leaders) = (To(Any), To(Any), [.. cluster.Partitions.Select(p => To(() => p.State.Leader))]);
+        (Coordinator, _group) = (To(InTurn(cluster)), To(InTurn(cluster)));
+        _leaders = [.. cluster.Partitions.Select(p => To(() => p.State.Leader))];
         _sequences = new int[_leaders.Length];
     }
 
@@ -114,6 +114,17 @@ internal sealed class SimulatedProducer
         _group.Abandon<TxnOffsetCommitResponse>(VersionOf(TxnOffsetCommitResponse.Api), Offset(offset, member: ""));
 
     public Action DelayEnd(bool commit) => Coordinator.Abandon<EndTxnResponse>(VersionOf(EndTxnResponse.Api), End(commit));
+
+    // Any broker first, and the next one after each failure. Random choices could pick a frozen one until the test's time is up.
+    private static Func<int> InTurn(SimulatedCluster cluster)
+    {
+        int? index = null;
+        return () =>
+        {
+            index = (index + 1 ?? cluster.Random.Next(cluster.Brokers.Length)) % cluster.Brokers.Length;
+            return index.Value + 1;
+        };
+    }
 
     private async Task<short> CallAsync<T>(SimulatedClient client, IKafkaStructure request, Func<T, short> errorOf)
         where T : class, IKafkaMessage<T> => errorOf(await client.RetryAsync(VersionOf(T.Api), request, errorOf));

@@ -115,8 +115,7 @@ internal sealed partial class Replica
             }
 
             // As a leader, it would make the others delete the records before its start.
-            bool lacksFirstRecords = _log.IsStartUncertain && Start > leader.LogStart
-                && State is { } known && !known.InSync.Contains(_self!.Id) && !known.Eligible.Contains(_self.Id);
+            bool lacksFirstRecords = MayStartOver && Start > leader.LogStart;
             _log.IsStartUncertain = false;
             if (lacksFirstRecords || MayMissTombstones(leader))
             {

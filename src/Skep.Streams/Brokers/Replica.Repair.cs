@@ -69,8 +69,12 @@ internal sealed partial class Replica
         }
     }
 
+    // A log with an uncertain start may be copied again as soon as the leader responds, so its end must not count as caught up.
+    private bool MayStartOver =>
+        _log.IsStartUncertain && State is { } state && !state.InSync.Contains(_self!.Id) && !state.Eligible.Contains(_self.Id);
+
     // Whether this replica should not be in sync.
-    private bool IsUnfit => IsOutOfSpace || (HasMissing && State is { } state && LacksTooMuch(state));
+    private bool IsUnfit => IsOutOfSpace || MayStartOver || (HasMissing && State is { } state && LacksTooMuch(state));
 
     /// <summary>Reads the first valid records within some offsets, for another replica.</summary>
     /// <returns>No buffer if there are none; an error if this log is not known to match the other one.</returns>

@@ -1,12 +1,10 @@
-using Skep.Kafka;
 using Skep.Linux;
 
 namespace Skep.Streams.Storage;
 
+/// <summary>Replays the journal at a start.</summary>
 internal sealed partial class PartitionLog
 {
-    private const long UnknownOffset = -1;
-
     // Data of the journal. It is written when all entries are read: later ones may show that the file has something newer there.
     private readonly List<(long Segment, long Position, byte[] Data)> _replayed = [];
 
@@ -22,9 +20,6 @@ internal sealed partial class PartitionLog
     // The synced offset according to the journal, and the epoch of the last record there if that was only in the segment file.
     private (long Offset, int? Epoch) _expected;
 
-    /// <summary>Whether a salvage took the first file that it found for the start. Earlier ones may be lost, not deleted.</summary>
-    public bool IsStartUncertain { get; set; }
-
     /// <summary>The files that belong to the log.</summary>
     public IEnumerable<string> FileNames => _segments.Concat(_patches).Select(s => s.FileName(Id))
         .SelectMany(static name => (string[])[name, LogSegment.IndexName(name)]).Concat(AbortedFileNames);
@@ -33,142 +28,6 @@ internal sealed partial class PartitionLog
 
     /// <summary>From here on changes are written to the journal.</summary>
     public void Begin(Journal journal) => _journal = journal;
-
-    /// <summary>Writes what a start needs. Only what is on disk counts.</summary>
-    /// <param name="writer">Receives the fields that Skep 0.2.0 also reads.</param>
-    /// <param name="additions">Receives the newer fields.</param>
-    public void Write(KafkaWriter writer, KafkaWriter additions)
-    {
-        additions.Int64(Committed);
-        additions.Int32(_missing.Count + (IsStartUncertain ? 1 : 0));
-        if (IsStartUncertain)
-        {
-            // Earlier releases ignore a missing range before the start.
-            additions.Int64(UnknownOffset);
-            additions.Int64(Start);
-        }
-
-        foreach (MissingRange range in _missing)
-        {
-            additions.Int64(range.From);
-            additions.Int64(range.To);
-        }
-
-        writer.Uuid(Id.Topic);
-        writer.Int32(Id.Index);
-        writer.Int64(Start);
-        writer.Int64(Synced.Offset);
-        writer.Int64(Synced.Segment);
-        writer.Int64(Synced.Position);
-        writer.Boolean(_isLazy);
-        LogSegment[] segments = [.. _segments.Where(s => s.BaseOffset <= Synced.Segment && s.Length > 0)];
-        writer.Int32(segments.Length);
-        additions.Int32(segments.Length);
-        foreach (LogSegment segment in segments)
-        {
-            writer.Int64(segment.BaseOffset);
-            writer.Int64(segment.BaseOffset == Synced.Segment ? Math.Min(segment.Length, Synced.Position) : segment.Length);
-            writer.Int64(segment.FirstTimestamp);
-            writer.Int64(segment.MaxTimestamp);
-            additions.Int64(segment.RetentionTimestamp);
-        }
-
-        writer.Int32(Epochs.Entries.Count);
-        foreach ((int epoch, long start) in Epochs.Entries)
-        {
-            writer.Int32(epoch);
-            writer.Int64(start);
-        }
-
-        Producers.Write(writer);
-    }
-
-    /// <summary>Reads what <see cref="Write"/> wrote.</summary>
-    public static PartitionLog Read(LogContext context, ref KafkaReader reader)
-    {
-        var log = new PartitionLog(context, new PartitionId(reader.Uuid(), reader.Int32())) { Start = reader.Int64() };
-        log.End = log.Synced = new LogPlace(reader.Int64(), reader.Int64(), reader.Int64());
-        log._isLazy = reader.Boolean();
-        for (int left = reader.Int32(); left > 0; left--)
-        {
-            var segment = new LogSegment(reader.Int64())
-            {
-                Length = reader.Int64(),
-                FirstTimestamp = reader.Int64(),
-                MaxTimestamp = reader.Int64(),
-            };
-            segment.RetentionTimestamp = segment.MaxTimestamp >= 0 ? segment.MaxTimestamp : log.NowMs;
-            log._segments.Add(segment);
-        }
-
-        for (int left = reader.Int32(); left > 0; left--)
-        {
-            log.Epochs.Add(reader.Int32(), reader.Int64());
-        }
-
-        log.Producers = ProducerTable.Read(ref reader);
-        log.Epochs.Truncate(log.End.Offset);
-        log.Producers.Truncate(log.End.Offset);
-        if (log.Start > log.End.Offset)
-        {
-            // Records were deleted before they were synced.
-            log.DropAll(log.Start);
-        }
-        else if (log.Start == log.End.Offset && log._segments.Count == 0)
-        {
-            // The last sync was in a segment that has since been deleted. Journal entries for that segment must not be replayed.
-            log.End = log.Synced = new LogPlace(log.Start, log.Start, 0);
-        }
-
-        return log;
-    }
-
-    /// <summary>Reads the additions that <see cref="Write"/> wrote.</summary>
-    public void ReadAdditions(ref KafkaReader reader)
-    {
-        Committed = reader.Int64();
-        for (int left = reader.Int32(); left > 0; left--)
-        {
-            _toVerify.Add((reader.Int64(), reader.Int64()));
-        }
-
-        IsStartUncertain = _toVerify is [(UnknownOffset, _), ..];
-
-        for (int i = 0, count = reader.Int32(); i < count; i++)
-        {
-            long timestamp = reader.Int64();
-            _segments.ElementAtOrDefault(i)?.RetentionTimestamp = timestamp;
-        }
-    }
-
-    /// <summary>Writes the state of transactions and compaction.</summary>
-    public void WriteThirdLevel(KafkaWriter writer)
-    {
-        Producers.WriteMarkers(writer);
-        Transactions.Write(writer);
-        Compaction.Write(writer);
-        List<LogSegment> compacted = _segments.FindAll(static s => s.IsCompacted);
-        writer.Int32(compacted.Count);
-        foreach (LogSegment segment in compacted)
-        {
-            writer.Int64(segment.BaseOffset);
-            writer.Int64(segment.Generation);
-        }
-    }
-
-    public void ReadThirdLevel(ref KafkaReader reader)
-    {
-        Producers.ReadMarkers(ref reader);
-        Transactions = TransactionIndex.Read(ref reader, file => AbortedFiles.Load(Disk, Id, file));
-        Producers.Truncate(End.Offset);
-        Transactions.Truncate(End.Offset);
-        Compaction.Read(ref reader, NowMs);
-        for (int left = reader.Int32(); left > 0; left--)
-        {
-            (long baseOffset, long generation) = (reader.Int64(), reader.Int64());
-            _segments.Find(s => s.BaseOffset == baseOffset)?.Generation = generation;
-        }
-    }
 
     /// <summary>Replays a journal entry during recovery.</summary>
     public void Replay(in JournalEntry entry, ReadOnlySpan<byte> data)
@@ -276,72 +135,6 @@ internal sealed partial class PartitionLog
         FindMissing([.. files]);
         CloseFiles();
         return isComplete;
-    }
-
-    // Adopts the records that the files have after the log's end.
-    private void Salvage(LogSegment[] files, bool skipsCorruption)
-    {
-        SortedSet<long> onDisk = [.. files.Select(static s => s.BaseOffset)];
-        foreach ((long segment, long position, byte[] data) in _stranded)
-        {
-            string name = LogSegment.FileName(Id, segment);
-            using IDiskFile file = Disk.OpenIfExists(name) ?? CreateInRecovery(name);
-            Space.WithReserve(() => file.Write(position, data));
-            file.Sync();
-            onDisk.Add(segment);
-        }
-
-        // Skep 0.2.0 may have left truncated records at the end of a segment, which the next one replaces.
-        long? NextAfter(long segment) => onDisk.GetViewBetween(segment + 1, long.MaxValue).Min is > 0 and var next ? next : null;
-
-        // A compacted file is complete, and covers the segments that it replaced, some of which may be left.
-        var latest = files.GroupBy(static s => s.BaseOffset)
-            .ToDictionary(static g => g.Key, static g => g.MaxBy(static s => s.Generation)!);
-        LogSegment SegmentOf(long baseOffset) => latest.GetValueOrDefault(baseOffset) ?? new(baseOffset);
-        int? EpochAt(long offset) => onDisk.Contains(offset) ? FirstEpochOf(SegmentOf(offset)) : null;
-        if (_segments is [.., var last])
-        {
-            ReadOn(last, skipsCorruption, NextAfter(last.BaseOffset), EpochAt);
-        }
-        else if (End.Offset == 0 && onDisk.Count > 0 && skipsCorruption)
-        {
-            DropAll(onDisk.Min);
-            IsStartUncertain = true;
-        }
-
-        foreach (long baseOffset in onDisk.Where(b => b == End.Offset || (b > End.Offset && skipsCorruption)))
-        {
-            if (_segments is not [.., var known] || known.BaseOffset < baseOffset)
-            {
-                LogSegment segment = SegmentOf(baseOffset);
-                _segments.Add(segment);
-                ReadOn(segment, skipsCorruption, segment.IsCompacted ? null : NextAfter(baseOffset), EpochAt);
-                if (segment.Length == 0)
-                {
-                    Forget(segment);
-                }
-            }
-        }
-    }
-
-    private int? FirstEpochOf(LogSegment segment)
-    {
-        using IDiskFile? file = Disk.OpenIfExists(segment.FileName(Id));
-        if (file is null)
-        {
-            return null;
-        }
-
-        using var scanner = new BatchScanner(file, file.LengthBytes, 0, segment.BaseOffset) { HasValidEpoch = static (_, _) => true };
-        return scanner.Next(out StoredBatch first) ? first.Epoch : null;
-    }
-
-    // A broker must start on a full disk, where even an empty file may not fit.
-    private IDiskFile CreateInRecovery(string name)
-    {
-        IDiskFile created = null!;
-        Space.WithReserve(() => created = Disk.Create(name, 0));
-        return created;
     }
 
     private void LoadPatches(IEnumerable<LogSegment> patches)

@@ -1,0 +1,76 @@
+using Skep.Linux;
+
+namespace Skep.Streams.Storage;
+
+/// <summary>Recovers records from the segment files when the journal or the partition list is corrupt.</summary>
+internal sealed partial class PartitionLog
+{
+    /// <summary>Whether a salvage took the first file that it found for the start. Earlier ones may be lost, not deleted.</summary>
+    public bool IsStartUncertain { get; set; }
+
+    // Adopts the records that the files have after the log's end.
+    private void Salvage(LogSegment[] files, bool skipsCorruption)
+    {
+        SortedSet<long> onDisk = [.. files.Select(static s => s.BaseOffset)];
+        foreach ((long segment, long position, byte[] data) in _stranded)
+        {
+            string name = LogSegment.FileName(Id, segment);
+            using IDiskFile file = Disk.OpenIfExists(name) ?? CreateInRecovery(name);
+            Space.WithReserve(() => file.Write(position, data));
+            file.Sync();
+            onDisk.Add(segment);
+        }
+
+        // Skep 0.2.0 may have left truncated records at the end of a segment, which the next one replaces.
+        long? NextAfter(long segment) => onDisk.GetViewBetween(segment + 1, long.MaxValue).Min is > 0 and var next ? next : null;
+
+        // A compacted file is complete, and covers the segments that it replaced, some of which may be left.
+        var latest = files.GroupBy(static s => s.BaseOffset)
+            .ToDictionary(static g => g.Key, static g => g.MaxBy(static s => s.Generation)!);
+        LogSegment SegmentOf(long baseOffset) => latest.GetValueOrDefault(baseOffset) ?? new(baseOffset);
+        int? EpochAt(long offset) => onDisk.Contains(offset) ? FirstEpochOf(SegmentOf(offset)) : null;
+        if (_segments is [.., var last])
+        {
+            ReadOn(last, skipsCorruption, NextAfter(last.BaseOffset), EpochAt);
+        }
+        else if (End.Offset == 0 && onDisk.Count > 0 && skipsCorruption)
+        {
+            DropAll(onDisk.Min);
+            IsStartUncertain = true;
+        }
+
+        foreach (long baseOffset in onDisk.Where(b => b == End.Offset || (b > End.Offset && skipsCorruption)))
+        {
+            if (_segments is not [.., var known] || known.BaseOffset < baseOffset)
+            {
+                LogSegment segment = SegmentOf(baseOffset);
+                _segments.Add(segment);
+                ReadOn(segment, skipsCorruption, segment.IsCompacted ? null : NextAfter(baseOffset), EpochAt);
+                if (segment.Length == 0)
+                {
+                    Forget(segment);
+                }
+            }
+        }
+    }
+
+    private int? FirstEpochOf(LogSegment segment)
+    {
+        using IDiskFile? file = Disk.OpenIfExists(segment.FileName(Id));
+        if (file is null)
+        {
+            return null;
+        }
+
+        using var scanner = new BatchScanner(file, file.LengthBytes, 0, segment.BaseOffset) { HasValidEpoch = static (_, _) => true };
+        return scanner.Next(out StoredBatch first) ? first.Epoch : null;
+    }
+
+    // A broker must start on a full disk, where even an empty file may not fit.
+    private IDiskFile CreateInRecovery(string name)
+    {
+        IDiskFile created = null!;
+        Space.WithReserve(() => created = Disk.Create(name, 0));
+        return created;
+    }
+}

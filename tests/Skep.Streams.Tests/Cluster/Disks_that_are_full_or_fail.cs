@@ -1,4 +1,5 @@
 using Skep.Kafka;
+using Skep.Streams.Brokers;
 using Skep.Streams.Metadata;
 using Skep.V1;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
@@ -38,6 +39,10 @@ public sealed class Disks_that_are_full_or_fail
     [Fact]
     public void Full_ones_survive_a_restart_that_must_create_a_segment() =>
         SimulatedCluster.Run(seed: 94584501, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
+
+    [Fact]
+    public void Full_ones_report_an_unknown_end_if_the_last_high_watermark_has_not_reached_the_new_leader() =>
+        SimulatedCluster.Run(seed: 26577674, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
 
     [Theory]
     [InlineData(1)]
@@ -105,9 +110,7 @@ public sealed class Disks_that_are_full_or_fail
 
         cluster.Scheduler.Run(3);
 
-        // A batch that was never acknowledged may be committed now, and reading it extends the model.
-        long consumed = partition.ConsumeAll();
-        Assert.Equal(partition.End, consumed);
+        CheckAcknowledgedRecords(cluster, partition);
         partition.Expires = true;
         cluster.Managers.Propose(new StreamsCommand
         {
@@ -115,5 +118,22 @@ public sealed class Disks_that_are_full_or_fail
         });
         partition.Write(1);
         cluster.Until("all disks are freed", () => cluster.Brokers.All(static b => b.Disk.UsedBytes < SimulatedDisk.TotalBytes / 2), 40);
+    }
+
+    private static void CheckAcknowledgedRecords(SimulatedCluster cluster, ModelPartition partition)
+    {
+        // A batch that was never acknowledged may be committed now, and reading it extends the model.
+        long consumed = partition.ConsumeAll();
+        Replica leader = cluster[partition.State.Leader].Broker!.Find(partition.Id)!;
+        if (consumed < partition.End && partition.State.InSync.Length == 1)
+        {
+            // It has not heard the former leader's last high watermark, and cannot commit alone. Consumers must know that there is more.
+            Assert.InRange(leader.End, partition.End, long.MaxValue);
+            Assert.Equal(KafkaError.OffsetNotAvailable, leader.FindOffset(-1, -1).Error);
+        }
+        else
+        {
+            Assert.Equal(partition.End, consumed);
+        }
     }
 }

@@ -213,8 +213,11 @@ internal sealed partial class Replica
             return marker.Number < last.Number;
         }
 
-        // A marker that was corrupted here is written again, unless it would then end the producer's next transaction.
-        return _log.Transactions.Open.ContainsKey(marker.ProducerId) || WhyUnreadable(last.Offset) is null;
+        // A marker that cannot be read here is written again, unless it would then end the producer's next transaction. An earlier
+        // transaction is open if the index was rebuilt without the marker.
+        bool hasBegunNext = _log.Transactions.Open.TryGetValue(marker.ProducerId, out LoggedTransaction open)
+            && open.FirstOffset > last.Offset;
+        return hasBegunNext || WhyUnreadable(last.Offset) is null;
     }
 
     // Completes the result if the batch does not fit its producer's transaction.

@@ -50,6 +50,19 @@ internal sealed class ReplicatedPartition
     /// <summary>How many records a broker would have after a loss of power.</summary>
     public long OnDisk(int broker) => Open(_disks[broker].AfterPowerLoss(new Random(1))).Get(Id).End.Offset;
 
+    public PartitionLog LogOf(int broker) => _brokers[broker].Directory.Get(Id);
+
+    /// <summary>Flips a bit in the last byte of a broker's log.</summary>
+    public void CorruptLastBatch(int broker)
+    {
+        LogPlace end = LogOf(broker).End;
+        _disks[broker].Spoil(LogSegment.FileName(Id, end.Segment), bytes =>
+        {
+            bytes[end.Position - 1] ^= 1;
+            return bytes;
+        });
+    }
+
     /// <summary>A client sends a batch to a broker, by default to the leader.</summary>
     public Write Send(byte[] batch, short acks = -1, double seconds = 30, int? to = null)
     {

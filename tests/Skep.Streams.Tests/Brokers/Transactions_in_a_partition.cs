@@ -116,6 +116,38 @@ public sealed class Transactions_in_a_partition
     }
 
     [Fact]
+    public void Get_a_marker_again_that_is_corrupt()
+    {
+        Send(0, Leader.BeginVerification(Producer, 0));
+        End(1, isCommit: true);
+        _partition.Sync(1);
+        _partition.CorruptLastBatch(1);
+
+        End(1, isCommit: true);
+
+        Assert.Equal(3, Leader.End);
+    }
+
+    [Fact]
+    public void Get_a_marker_again_if_their_index_was_rebuilt_without_it()
+    {
+        Send(0, Leader.BeginVerification(Producer, 0));
+        End(1, isCommit: true);
+        _partition.Sync(1);
+        _partition.CorruptLastBatch(1);
+        PartitionLog log = _partition.LogOf(1);
+        Assert.Null(log.Find(1, verifies: true));
+        log.SetMissing(1, 2, MissingState.Lost, retryAt: default);
+        log.Transactions.MarkStale(0);
+        Leader.RebuildTransactions();
+        Assert.Single(log.Transactions.Open);
+
+        End(1, isCommit: true);
+
+        Assert.Empty(log.Transactions.Open);
+    }
+
+    [Fact]
     public void Change_the_format_of_the_data_directory_at_once()
     {
         var disk = new SectorDisk();

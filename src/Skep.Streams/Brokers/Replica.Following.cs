@@ -115,7 +115,7 @@ internal sealed partial class Replica
             }
 
             // As a leader, it would make the others delete the records before its start.
-            bool lacksFirstRecords = MayStartOver && Start > leader.LogStart;
+            bool lacksFirstRecords = _log.IsStartUncertain && Start > leader.LogStart;
             _log.IsStartUncertain = false;
             if (lacksFirstRecords || MayMissTombstones(leader))
             {

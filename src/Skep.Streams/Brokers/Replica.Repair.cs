@@ -69,12 +69,8 @@ internal sealed partial class Replica
         }
     }
 
-    // A log with an uncertain start may be copied again as soon as the leader responds, so its end must not count as caught up.
-    private bool MayStartOver =>
-        _log.IsStartUncertain && State is { } state && !state.InSync.Contains(_self!.Id) && !state.Eligible.Contains(_self.Id);
-
-    // Whether this replica should not be in sync.
-    private bool IsUnfit => IsOutOfSpace || MayStartOver || (HasMissing && State is { } state && LacksTooMuch(state));
+    // Whether this replica should not be in sync. A log with an uncertain start may be copied again as soon as the leader responds.
+    private bool IsUnfit => IsOutOfSpace || _log.IsStartUncertain || (HasMissing && State is { } state && LacksTooMuch(state));
 
     /// <summary>Reads the first valid records within some offsets, for another replica.</summary>
     /// <returns>No buffer if there are none; an error if this log is not known to match the other one.</returns>
@@ -222,6 +218,11 @@ internal sealed partial class Replica
         bool wasUnfit = IsUnfit;
         long? result = change(_log, argument);
         _needsTick = true;
+        if (!_log.MayLackProducers)
+        {
+            _lacksProducersSince = null;
+        }
+
         MoreToRead?.Invoke();
         SendToFollowers();
         if (wasUnfit != IsUnfit)

@@ -110,6 +110,12 @@ internal sealed partial class Replica
             bool isOtherEpoch = !ReferenceEquals(self, _self) || State?.LeaderEpoch != state.LeaderEpoch;
             bool wasUnfit = IsUnfit;
             (_self, State) = (self, state);
+            if (state.InSync.Contains(self.Id) || state.Eligible.Contains(self.Id))
+            {
+                // Others rely on this log now, so it must never start over. If it leads, the followers adopt its start.
+                _log.IsStartUncertain = false;
+            }
+
             if (!isOtherEpoch)
             {
                 _leader?.Learn(state, _clock());
@@ -141,7 +147,6 @@ internal sealed partial class Replica
                 var settings = new ReplicationSettings(topic.MinInSync(Id.Index), MaxLag);
                 _leader = new PartitionLeader(self.Id, self.Epoch, state, _log.Epochs, End, settings, _clock());
                 _epochStart = End;
-                _log.IsStartUncertain = false; // the followers adopt it
                 _leader.Sync(_log.Synced.Offset, _clock());
                 Commit();
             }

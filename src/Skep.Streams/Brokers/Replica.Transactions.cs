@@ -213,10 +213,10 @@ internal sealed partial class Replica
             return marker.Number < last.Number;
         }
 
-        // A marker that cannot be read here is written again, unless it would then end the producer's next transaction. An earlier
-        // transaction is open if the index was rebuilt without the marker.
+        // A marker that cannot be read here is written again, unless it would then end the producer's next transaction. An index
+        // that was rebuilt without the marker has the earlier transaction open, and counts the next one's batches as its own.
         bool hasBegunNext = _log.Transactions.Open.TryGetValue(marker.ProducerId, out LoggedTransaction open)
-            && open.FirstOffset > last.Offset;
+            && (open.FirstOffset > last.Offset || _log.Producers.LastBatchOffset(marker.ProducerId) > last.Offset);
         return hasBegunNext || WhyUnreadable(last.Offset) is null;
     }
 

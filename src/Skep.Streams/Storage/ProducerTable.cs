@@ -54,6 +54,8 @@ internal sealed class ProducerTable
     /// <summary>A producer's latest epoch; -1 if it is unknown.</summary>
     public short EpochOf(long producer) => Find(producer)?.Epoch ?? -1;
 
+    public long? LastBatchOffset(long producer) => Find(producer)?.LastBatch?.Offset;
+
     public LoggedMarker? LastMarker(long producer) => Find(producer)?.LastMarker;
 
     /// <summary>A producer's marker at an offset; null unless it is among its latest.</summary>

@@ -128,13 +128,20 @@ public sealed class Transactions_in_a_partition
         Assert.Equal(3, Leader.End);
     }
 
-    [Fact]
-    public void Get_a_marker_again_if_their_index_was_rebuilt_without_it()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Get_a_lost_marker_again_unless_it_would_end_the_next_one(bool hasBegunNext)
     {
         Send(0, Leader.BeginVerification(Producer, 0));
         End(1, isCommit: true);
-        _partition.Sync(1);
+        _partition.Settle();
         _partition.CorruptLastBatch(1);
+        if (hasBegunNext)
+        {
+            Assert.Equal(0, Send(1, Leader.BeginVerification(Producer, 0)).Error);
+        }
+
         PartitionLog log = _partition.LogOf(1);
         Assert.Null(log.Find(1, verifies: true));
         log.SetMissing(1, 2, MissingState.Lost, retryAt: default);
@@ -144,7 +151,7 @@ public sealed class Transactions_in_a_partition
 
         End(1, isCommit: true);
 
-        Assert.Empty(log.Transactions.Open);
+        Assert.Equal(hasBegunNext, log.Transactions.Open.ContainsKey(Producer));
     }
 
     [Fact]

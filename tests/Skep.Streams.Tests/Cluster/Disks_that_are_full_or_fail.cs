@@ -100,6 +100,7 @@ public sealed class Disks_that_are_full_or_fail
         }
 
         cluster.Scheduler.Run(2);
+        var highWatermarks = cluster.Brokers.ToDictionary(static b => b.Id, b => b.Broker!.Find(partition.Id)!.HighWatermark);
         foreach (SimulatedBroker broker in cluster.Brokers)
         {
             Assert.InRange(broker.Disk.Capacity.FreeBytes, broker.Disk.Capacity.MarginBytes / 2, long.MaxValue);
@@ -110,7 +111,7 @@ public sealed class Disks_that_are_full_or_fail
 
         cluster.Scheduler.Run(3);
 
-        CheckAcknowledgedRecords(cluster, partition);
+        CheckAcknowledgedRecords(cluster, partition, highWatermarks[partition.State.Leader]);
         partition.Expires = true;
         cluster.Managers.Propose(new StreamsCommand
         {
@@ -120,7 +121,7 @@ public sealed class Disks_that_are_full_or_fail
         cluster.Until("all disks are freed", () => cluster.Brokers.All(static b => b.Disk.UsedBytes < SimulatedDisk.TotalBytes / 2), 40);
     }
 
-    private static void CheckAcknowledgedRecords(SimulatedCluster cluster, ModelPartition partition)
+    private static void CheckAcknowledgedRecords(SimulatedCluster cluster, ModelPartition partition, long knownHighWatermark)
     {
         // A batch that was never acknowledged may be committed now, and reading it extends the model.
         long consumed = partition.ConsumeAll();
@@ -128,6 +129,7 @@ public sealed class Disks_that_are_full_or_fail
         if (consumed < partition.End && partition.State.InSync.Length == 1)
         {
             // It has not heard the former leader's last high watermark, and cannot commit alone. Consumers must know that there is more.
+            Assert.InRange(consumed, knownHighWatermark, long.MaxValue);
             Assert.InRange(leader.End, partition.End, long.MaxValue);
             Assert.Equal(KafkaError.OffsetNotAvailable, leader.FindOffset(-1, -1).Error);
         }

@@ -94,7 +94,13 @@ internal sealed class BrokerReports
         ReportedLog longest = Longest(logs);
         bool lacksFirstRecords = longest.End.IsStartUncertain
             && logs.Any(log => log.End.StartOffset < Math.Min(longest.End.StartOffset, log.End.EndOffset));
-        return new ElectionRisk(hasMoved, lacksFirstRecords ? longest.Broker.Broker : null);
+        if (!lacksFirstRecords)
+        {
+            return new ElectionRisk(hasMoved);
+        }
+
+        long nextLongestEnd = Longest([.. logs.Where(log => log != longest)]).End.EndOffset;
+        return new ElectionRisk(hasMoved, new(longest.Broker.Broker, longest.End.StartOffset, longest.End.EndOffset, nextLongestEnd));
     }
 
     /// <summary>The live brokers that the partition is not assigned to, and that have later records than any live replica.</summary>

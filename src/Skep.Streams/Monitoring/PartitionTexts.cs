@@ -24,9 +24,10 @@ internal static class PartitionTexts
 
         if (risk.Salvaged is { } salvaged && state.InSync.IsEmpty && EligibleReplicas.NeedsLongestLog(state, metadata.IsAlive))
         {
-            return $"has no leader: broker {salvaged} has the longest log, but has salvaged it, and may lack earlier records that "
-                + $"another replica has. To give those up, run swarmctl streams elect {topic.Name} --partition {index} --unclean. "
-                + $"To keep them and give up the last records instead, stop broker {salvaged} first";
+            return $"has no leader: broker {salvaged.Broker} has the longest log, but has salvaged it, and may lack earlier records that "
+                + $"another replica has. To give up those before offset {salvaged.Start}, run swarmctl streams elect {topic.Name} "
+                + $"--partition {index} --unclean. To keep them, stop broker {salvaged.Broker}, and then run that command: the log then "
+                + $"ends at offset {salvaged.NextLongestEnd} instead of {salvaged.End}";
         }
 
         if (state.Leader == PartitionState.NoLeader)

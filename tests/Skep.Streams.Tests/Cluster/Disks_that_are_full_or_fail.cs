@@ -100,7 +100,8 @@ public sealed class Disks_that_are_full_or_fail
         }
 
         cluster.Scheduler.Run(2);
-        var highWatermarks = cluster.Brokers.ToDictionary(static b => b.Id, b => b.Broker!.Find(partition.Id)!.HighWatermark);
+        Dictionary<int, long> highWatermarks =
+            cluster.Brokers.ToDictionary(static b => b.Id, b => b.Broker!.Find(partition.Id)!.HighWatermark);
         foreach (SimulatedBroker broker in cluster.Brokers)
         {
             Assert.InRange(broker.Disk.Capacity.FreeBytes, broker.Disk.Capacity.MarginBytes / 2, long.MaxValue);

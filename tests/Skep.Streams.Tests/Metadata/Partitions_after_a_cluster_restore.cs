@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Skep.Streams.Managers;
 using Skep.Streams.Metadata;
 using Skep.Streams.Monitoring;
@@ -183,7 +184,7 @@ public sealed class Partitions_after_a_cluster_restore
         BrokerReports reports = Report(salvaged, new() { StartOffset = otherStart, EndOffset = 90 });
 
         Assert.Equal(isElected, reports.DueElections(_managers.State).Any());
-        Assert.Equal(!isElected, Describe(reports).Contains("stop broker 1 first", StringComparison.Ordinal));
+        Assert.Equal(!isElected, Regex.IsMatch(Describe(reports), "before offset 40, .* stop broker 1, .* offset 90 instead of 100"));
     }
 
     [Theory]

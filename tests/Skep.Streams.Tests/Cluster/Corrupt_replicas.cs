@@ -191,7 +191,7 @@ public sealed class Corrupt_replicas
         byte[] batch = Batches.Changed(Batches.Of("one"), static b => b.AsSpan(43, 14).Clear()); // of producer 0, with sequence 0
         replica.Append(batch.ToArray(), acks: -1, TimeSpan.MaxValue, new Write());
         cluster.Scheduler.Run(0.5);
-        string segment = cluster[1].Segments()[0];
+        string segment = cluster[1].Segments()[^1];
         cluster[1].Flip(segment, cluster[1].Disk.Files.Content(segment).AsSpan().LastIndexOf("one"u8));
 
         var retry = new Write();

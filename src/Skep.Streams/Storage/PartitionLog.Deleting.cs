@@ -99,7 +99,8 @@ internal sealed partial class PartitionLog
     {
         IsBusy = true;
         Compaction.Truncate(End.Offset);
-        _storedCommitted = Committed = Math.Min(Committed, End.Offset);
+        Committed = Math.Min(Committed, End.Offset);
+        _storedCommitted = Math.Min(_storedCommitted, Committed);
         (LogPlace end, int truncations) = (End, Truncations);
         _journal!.Note(this, kind, end, () =>
         {

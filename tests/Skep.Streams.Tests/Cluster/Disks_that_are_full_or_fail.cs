@@ -41,6 +41,14 @@ public sealed class Disks_that_are_full_or_fail
         SimulatedCluster.Run(seed: 94584501, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
 
     [Fact]
+    public void Full_ones_keep_the_high_watermark_that_they_had_before_a_truncation() =>
+        SimulatedCluster.Run(seed: 63956475, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
+
+    [Fact]
+    public void Full_ones_are_freed_by_the_retention_of_a_leader_that_has_space() =>
+        SimulatedCluster.Run(seed: 63956534, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: false));
+
+    [Fact]
     public void Full_ones_report_an_unknown_end_if_the_last_high_watermark_has_not_reached_the_new_leader() =>
         SimulatedCluster.Run(seed: 26577674, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
 
@@ -118,7 +126,10 @@ public sealed class Disks_that_are_full_or_fail
         {
             Settings = new ChangeSettings { Topic = Wire.Bytes(partition.Id.Topic), Set = { ["retention.ms"] = "1000" } },
         });
-        partition.Write(1);
+
+        // Only the leader applies retention: every second if its own disk is full, and otherwise every 30 seconds.
+        bool isLeaderFull = cluster.Reports(partition.State.Leader, Kind.DiskFull);
+        partition.Write(1, withinSeconds: isLeaderFull ? 10 : 40);
         cluster.Until("all disks are freed", () => cluster.Brokers.All(static b => b.Disk.UsedBytes < SimulatedDisk.TotalBytes / 2), 40);
     }
 

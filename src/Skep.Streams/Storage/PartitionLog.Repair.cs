@@ -18,8 +18,8 @@ internal sealed partial class PartitionLog
     /// <summary>Whether records are missing that another replica may have.</summary>
     public bool AwaitsRepair => _missing.Exists(static m => m.State != MissingState.Lost);
 
-    /// <summary>Whether a live replica may have batches that <see cref="Producers"/> has never seen.</summary>
-    public bool MayLackProducers => Transactions.StaleFrom is not null && _missing.Exists(static m => m.State == MissingState.Repairing);
+    /// <summary>Whether another replica may have batches that <see cref="Producers"/> has never seen.</summary>
+    public bool MayLackProducers => Transactions.StaleFrom is not null && AwaitsRepair;
 
     /// <summary>The ranges that are known to be corrupt or missing.</summary>
     public IReadOnlyList<MissingRange> Missing => _missing;

@@ -21,6 +21,9 @@ public sealed class Brokers_in_a_storm
     public void Do_not_count_a_salvaged_log_as_in_sync_while_it_is_copied_again() => SimulatedCluster.Run(seed: 1795482, brokers: 4, Run);
 
     [Fact]
+    public void Do_not_store_the_retry_of_an_unavailable_batch_again() => SimulatedCluster.Run(seed: 63956670, brokers: 4, Run);
+
+    [Fact]
     public void Do_the_same_with_the_same_seed()
     {
         var logs = new List<string>();

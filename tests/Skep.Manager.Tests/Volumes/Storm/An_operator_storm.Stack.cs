@@ -22,6 +22,7 @@ public sealed partial class An_operator_storm
     [InlineData(41343163)] // restores a cluster backup that was taken just after a restore of the stack, and prunes the volume
     [InlineData(41343817)] // restores a cluster backup that was taken during a backup of the stack
     [InlineData(89791879)] // restores the cluster after a directory was restored to another node, and written there
+    [InlineData(70783664)] // restores the stack to a node that has an incomplete copy from a failed move
     public Task Loses_no_write_when_the_stack_is_rolled_back_stopped_backed_up_and_restored(int seed) => RunAsync(() =>
     {
         _repository = new(Cluster.Time);
@@ -126,6 +127,11 @@ public sealed partial class An_operator_storm
             Change(newer.Groups[1].Value, spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = newer.Groups[2].Value);
         }
 
+        foreach (Match old in Regex.Matches(advice, @"delete that first: swarmctl volume rm (\S+) --node (\w+)"))
+        {
+            IgnoreRefusal(() => RemoveCopy(old.Groups[1].Value, old.Groups[2].Value));
+        }
+
         // The operator knows that a missing directory is only on a disk that is not mounted.
         string applicable = Regex.Replace(advice, @"If they are lost, restore [^.]*\.", "");
         if (applicable.Contains("swarmctl stack restore shop", StringComparison.Ordinal))
@@ -136,6 +142,13 @@ public sealed partial class An_operator_storm
         {
             StartStack();
         }
+    }
+
+    private RemoveLocalVolumeResponse RemoveCopy(string volume, string node)
+    {
+        RemoveLocalVolumeResponse response = Await(RemoveVolumeAsync(node, name: volume));
+        _ = Disks.Unmount((node, volume));
+        return response;
     }
 
     /// <summary>Keeps the steps of a stack's operations on the test's thread, and notes when a restore gives up the later writes.</summary>

@@ -223,18 +223,29 @@ internal sealed partial class LocalBroker
         _directory.Space.Refresh();
         _directory.CheckpointIfDue();
         NoteProgress();
+        ApplyRetention();
+        _directory.Journal.EndFile();
+    }
+
+    private void ApplyRetention()
+    {
+        long nowMs = Time.GetUtcNow().ToUnixTimeMilliseconds();
         if (_directory.Space.IsFull || Now - _lastRetention >= RetentionPeriod)
         {
             _lastRetention = Now;
-            long nowMs = Time.GetUtcNow().ToUnixTimeMilliseconds();
             foreach (Replica replica in _replicas.Values)
             {
                 Try("retention", replica, r => r.ApplyRetention(nowMs));
                 replica.UseMarginIfNeeded();
             }
         }
-
-        _directory.Journal.EndFile();
+        else
+        {
+            foreach ((_, Replica replica) in _replicas)
+            {
+                Try("retention", (Replica: replica, NowMs: nowMs), static a => a.Replica.ApplyRetentionIfAFollowerIsFull(a.NowMs));
+            }
+        }
     }
 
     // Faults that end by themselves.

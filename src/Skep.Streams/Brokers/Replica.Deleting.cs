@@ -11,12 +11,7 @@ internal sealed partial class Replica
     {
         lock (_log.Gate)
         {
-            if (_leader is not null && Settings.Deletes)
-            {
-                long? oldest = Settings.Retention is { } age && age < TimeSpan.MaxValue ? nowMs - (long)age.TotalMilliseconds : null;
-                DeleteBefore(_log.FindExpired(oldest, Settings.RetentionBytes, HighWatermark));
-            }
-
+            DeleteExpired(nowMs);
             _log.Producers.Expire(nowMs - ProducerTable.ExpiryMs, _log.Transactions);
             if (!_isUsed && _log.IsAwake && _log.IsSynced)
             {
@@ -24,6 +19,18 @@ internal sealed partial class Replica
             }
 
             _isUsed = false;
+        }
+    }
+
+    /// <summary>A follower deletes only what its leader has deleted, so one with a full disk depends on it to free space.</summary>
+    public void ApplyRetentionIfAFollowerIsFull(long nowMs)
+    {
+        lock (_log.Gate)
+        {
+            if (_fullFollowers.Count > 0)
+            {
+                DeleteExpired(nowMs);
+            }
         }
     }
 
@@ -70,6 +77,15 @@ internal sealed partial class Replica
 
             _waitingForDeletion.Enqueue(new Waiting(start, expires, result));
             Commit();
+        }
+    }
+
+    private void DeleteExpired(long nowMs)
+    {
+        if (_leader is not null && Settings.Deletes)
+        {
+            long? oldest = Settings.Retention is { } age && age < TimeSpan.MaxValue ? nowMs - (long)age.TotalMilliseconds : null;
+            DeleteBefore(_log.FindExpired(oldest, Settings.RetentionBytes, HighWatermark));
         }
     }
 

@@ -18,6 +18,9 @@ internal sealed partial class Replica
     // The start of each follower's log on its disk.
     private readonly Dictionary<int, long> _followerStarts = [];
 
+    // The followers whose last fetch reported a full disk.
+    private readonly HashSet<int> _fullFollowers = [];
+
     public void HandleFetch(ReplicaRequest request, IFollowerLink link)
     {
         lock (_log.Gate)
@@ -31,6 +34,15 @@ internal sealed partial class Replica
             if (request.LeaderEpoch == leader.State.LeaderEpoch)
             {
                 _lastFetches?[request.Broker] = _clock();
+            }
+
+            if (request.IsFull)
+            {
+                _fullFollowers.Add(request.Broker);
+            }
+            else
+            {
+                _fullFollowers.Remove(request.Broker);
             }
 
             // A follower that still has deleted records does not join the in-sync replicas.

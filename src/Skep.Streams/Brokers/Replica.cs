@@ -110,6 +110,7 @@ internal sealed partial class Replica
             bool isOtherEpoch = !ReferenceEquals(self, _self) || State?.LeaderEpoch != state.LeaderEpoch;
             bool wasUnfit = IsUnfit;
             (_self, State) = (self, state);
+            _fullFollowers.IntersectWith(state.Replicas);
             if (state.InSync.Contains(self.Id) || state.Eligible.Contains(self.Id))
             {
                 // Others rely on this log now, so it must never start over. If it leads, the followers adopt its start.
@@ -293,6 +294,7 @@ internal sealed partial class Replica
         (_leader, _follower, _isMatched, _proposed, _announced, Refusal) = (null, null, false, null, null, null);
         _followers.Clear();
         _followerStarts.Clear();
+        _fullFollowers.Clear();
         (_lastFetches, IsIsolated) = (null, false);
         EndWaits(error);
     }

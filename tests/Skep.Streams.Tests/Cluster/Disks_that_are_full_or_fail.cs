@@ -127,9 +127,7 @@ public sealed class Disks_that_are_full_or_fail
             Settings = new ChangeSettings { Topic = Wire.Bytes(partition.Id.Topic), Set = { ["retention.ms"] = "1000" } },
         });
 
-        // Only the leader applies retention: every second if its own disk is full, and otherwise every 30 seconds.
-        bool isLeaderFull = cluster.Reports(partition.State.Leader, Kind.DiskFull);
-        partition.Write(1, withinSeconds: isLeaderFull ? 10 : 40);
+        partition.Write(1);
         cluster.Until("all disks are freed", () => cluster.Brokers.All(static b => b.Disk.UsedBytes < SimulatedDisk.TotalBytes / 2), 40);
     }
 

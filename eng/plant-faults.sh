@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # eng/plant-faults.sh [TEXT]: checks the simulation of streams. It plants each fault of planted-*.tsv, or those with TEXT in their
-# name, in a copy of the sources, and prints the test and the seed that find it. It fails if the tests pass with a fault.
+# name, in a copy of the sources, and prints the test and the seed that find it. It fails if the tests pass or hang with a fault.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 work=$(mktemp -d)
@@ -23,7 +23,7 @@ started=$SECONDS
 simulate || { cat test.log; echo "The tests fail without a fault, so their failures would prove nothing." >&2; exit 1; }
 
 # A fault can send a broker into an endless loop, in which simulated time stands still.
-limit=$((3 * (SECONDS - started))) timed_out=124
+limit=$((5 * (SECONDS - started))) timed_out=124
 
 try() {
   [[ -n $name && $name == *"${1:-}"* ]] || return 0
@@ -35,8 +35,9 @@ try() {
     echo "MISSED  $name"
     missed=$((missed + 1))
   elif [ $status = $timed_out ]; then
-    echo "hangs   $name"
-    echo "          The tests did not end within $limit s, three times what they take without a fault."
+    echo "HANGS   $name"
+    echo "          The tests did not end within $limit s, five times what they take without a fault."
+    missed=$((missed + 1))
   else
     echo "found   $name"
     grep -m 1 -A 1 -F '[FAIL]' test.log | sed -E 's/^ *(Skep.Streams.Tests.Cluster.|System.InvalidOperationException : )?/          /' | cut -c -170

@@ -34,8 +34,14 @@ internal sealed class AbortedFiles(LogContext context, int perFile)
     /// <summary>Writes the files that a log can fill. On a full disk, its transactions stay in the partition list.</summary>
     public void Store(PartitionLog log)
     {
-        while (NextFile(log) is { } content)
+        // Transactions that are aborted meanwhile wait for the next checkpoint, so that this one ends.
+        for (int left = CountFullFiles(log); left > 0; left--)
         {
+            if (NextFile(log) is not { } content)
+            {
+                return;
+            }
+
             var writer = new KafkaWriter();
             LoggedTransaction.WriteAll(writer, content);
             if (!context.Space.CanLend(writer.Length))
@@ -60,6 +66,14 @@ internal sealed class AbortedFiles(LogContext context, int perFile)
         {
             context.Disk.DeleteIfExists(name);
             _existing.Remove(name);
+        }
+    }
+
+    private int CountFullFiles(PartitionLog log)
+    {
+        lock (log.Gate)
+        {
+            return log.Transactions.Aborted.CountOutsideFiles / perFile;
         }
     }
 

@@ -17,6 +17,8 @@ internal sealed class AbortedTransactions
 
     public IReadOnlyList<AbortedFile> Files => _files;
 
+    public int CountOutsideFiles => _all.Count - CountInFiles;
+
     private int CountInFiles => _files is [.., var last] ? CountBefore(last.LastMarker + 1) : 0;
 
     public void Add(LoggedTransaction transaction)

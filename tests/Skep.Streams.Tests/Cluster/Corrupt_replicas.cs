@@ -249,6 +249,7 @@ public sealed class Corrupt_replicas
 
         partition.ProduceOnce();
         Assert.Equal(KafkaError.StorageError, partition.LastError);
+        cluster.Until("the status says why", () => cluster.Reports(1, Kind.CorruptRecords) || cluster.Reports(1, Kind.UnavailableRecords));
 
         partition.Write(1, withinSeconds: 40);
         cluster.Heal();

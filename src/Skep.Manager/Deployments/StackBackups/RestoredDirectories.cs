@@ -16,12 +16,32 @@ internal sealed class RestoredDirectories(IStoreView view, RestoredStack stack, 
     /// <summary>The node where the stack binds a directory now, or else that of a volume that it needs; null if none is alive.</summary>
     public string? FindLiveNode(BackedUpVolume directory)
     {
-        IEnumerable<string?> ofBinds = StackData.ServicesByStack(view)[stack.Name]
-            .Where(service => directory.Services.Contains(service.Spec.Annotations.Name))
-            .Select(static service => HostBinds.NodeOf(service.Spec));
+        IEnumerable<string?> ofBinds = FindWriters(directory).Select(static service => HostBinds.NodeOf(service.Spec));
         IEnumerable<string?> ofVolumes =
             ServicesWith(directory).SelectMany(VolumeGroups.MountedBy).Select(volume => VolumeChecks.FindNode(view, volume));
         return ofBinds.Concat(ofVolumes).FirstOrDefault(nodeId => nodeId is not null && !TaskFacts.IsLost(view.Get<Node>(nodeId)));
+    }
+
+    /// <summary>The services that are pinned to a directory now, also under names that the backup does not have.</summary>
+    public List<Service> FindWriters(BackedUpVolume directory)
+    {
+        List<Service> pinned =
+            [.. StackData.ServicesByStack(view)[stack.Name].Where(static service => HostBinds.NodeOf(service.Spec) is not null)];
+        List<Service> named = pinned.FindAll(service => directory.Services.Contains(service.Spec.Annotations.Name));
+        List<Service> newer = pinned.FindAll(service =>
+            !stack.Manifest.Volumes.Any(volume => volume.Services.Contains(service.Spec.Annotations.Name))
+            && HostBinds.PathsOf(service.Spec.Task).Exists(bound => HostBinds.IsWithin(bound, directory.Path)));
+
+        // One path can have unrelated data on different nodes.
+        if (named.Count > 0)
+        {
+            return [.. named, .. newer.Where(service => named.Exists(own => HostBinds.NodeOf(own.Spec) == HostBinds.NodeOf(service.Spec)))];
+        }
+        bool isOnOneNode = newer.DistinctBy(static service => HostBinds.NodeOf(service.Spec)).Count() == 1;
+        return isOnOneNode && stack.Manifest.Volumes.Where(stack.IsDirectory).Count(Overlaps) == 1 ? newer : [];
+
+        bool Overlaps(BackedUpVolume other) =>
+            HostBinds.IsWithin(other.Path, directory.Path) || HostBinds.IsWithin(directory.Path, other.Path);
     }
 
     /// <summary>Removes the constraints that a project's directory gave to services, if it goes to another node now.</summary>

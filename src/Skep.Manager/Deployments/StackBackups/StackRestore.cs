@@ -2,6 +2,7 @@ using Skep.Api;
 using Skep.Manager.Orchestration;
 using Skep.Manager.VolumeOperations;
 using Skep.Specs;
+using Skep.Specs.Labels;
 using Skep.Specs.Stacks;
 using Skep.Store;
 using Skep.V1;
@@ -332,9 +333,33 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
     private async Task DeployAsync(CancellationToken ct)
     {
         _attempt.Step = "starting the deployment";
-        await _attempt.AdvanceAsync(static (_, stored) => stored.IsActivating = true, ct);
+        await _attempt.AdvanceAsync(
+            (tx, stored) =>
+            {
+                stored.IsActivating = true;
+                MovePins(tx);
+            },
+            ct);
         DeployStackResponse response = await parts.Stacks.DeployAsync(plan.FinalDeployment(), plan.Data, author, ct);
         RequireValid(response.Plan, "the data is restored, but the stack cannot be deployed");
+    }
+
+    // The deployment pins only the backup's services, and may be superseded before it has reached them or pruned the others.
+    // A pin that stayed behind would lead its service, and any that joins it, to the files on the former node.
+    private void MovePins(WriteTransaction tx)
+    {
+        var directories = new RestoredDirectories(tx, plan.Stack, plan.Request.Deploy.Stack);
+        List<(Docker.Swarmkit.V1.Service Writer, string NodeId)> moved =
+        [
+            .. from directory in plan.Directories
+               from writer in directories.FindWriters(directory.From)
+               where HostBinds.NodeOf(writer.Spec) != directory.To.NodeId
+               select (writer, directory.To.NodeId),
+        ];
+        foreach ((Docker.Swarmkit.V1.Service writer, string nodeId) in moved.DistinctBy(static move => move.Writer.Id))
+        {
+            ServiceData.SetLabel(tx, writer, SkepLabels.BindNode, nodeId);
+        }
     }
 
     private static void RequireValid(StackPlan planned, string consequence)

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.StackBackups;
 using Skep.Manager.Tests.StackBackups;
@@ -23,14 +24,10 @@ public sealed partial class An_operator_storm
     [InlineData(41343817)] // restores a cluster backup that was taken during a backup of the stack
     [InlineData(89791879)] // restores the cluster after a directory was restored to another node, and written there
     [InlineData(70783664)] // restores the stack to a node that has an incomplete copy from a failed move
+    [InlineData(24854209)] // restores a renamed service's directory to another node, and deploys before that service is pruned
     public Task Loses_no_write_when_the_stack_is_rolled_back_stopped_backed_up_and_restored(int seed) => RunAsync(() =>
     {
-        _repository = new(Cluster.Time);
-        Cluster.Write(static tx => StoredRepositories.Put(tx, new() { Name = "offsite", Repository = Repository }));
-        WaitForPoolWith(Thread);
-        OnLeaderChange += StartStackLoops;
-        OnTick += CancelBackupThatWaits;
-        StartStackLoops();
+        EnableStackBackups();
         Storm(seed, RollBackStack, RollBackStack, StopStack, StopStack, BackUpStack, BackUpStack, RestoreStack, RestoreStack, RestoreStack);
 
         // After all that, they still work.
@@ -40,6 +37,40 @@ public sealed partial class An_operator_storm
         Assert.Empty(Finish(StartRestore().Operation));
         Assert.Contains(Disks.Data, disk => disk.Key.Volume.StartsWith("data-replaced-", StringComparison.Ordinal) && disk.Value >= given);
         FollowAdvice();
+    });
+
+    [Theory]
+    [InlineData("renamed")]
+    [InlineData("third")]
+    public Task A_service_renamed_since_the_backup_follows_its_directory_to_another_node(string nextName) => RunAsync(() =>
+    {
+        string home = BackUpBindAndRename();
+        Cluster.Drain(home);
+        Assert.Empty(Finish(StartRestore().Operation));
+        RunUntilWritten(StormStack.FilesPath);
+
+        // This supersedes the restore's deployment, which has not pruned the renamed service yet.
+        Assert.Equal(Deployment.Types.State.Running, Deployment.State);
+        Cluster.Set(home, NodeSpec.Types.Availability.Active);
+        Deploy((_file with { Uploads = nextName }).WithBind, prune: true);
+
+        Assert.NotEqual(home, NodeOfTask(nextName));
+    });
+
+    [Fact]
+    public Task A_directory_is_restored_where_a_service_renamed_since_the_backup_binds_it() => RunAsync(() =>
+    {
+        string home = BackUpBindAndRename(), target = Nodes.First(node => node != home);
+        Change("renamed", static spec => spec.Replicated.Replicas = 0);
+        RunUntil(() => !Containers.Any());
+        Disks.Data[(target, StormStack.Directory)] = Acknowledged[StormStack.FilesPath];
+        Change("renamed", spec => (spec.Replicated.Replicas, spec.Annotations.Labels[SkepLabels.BindNode.Name]) = (1, target));
+        RunUntilWritten(StormStack.FilesPath);
+
+        Assert.Empty(Finish(StartRestore().Operation));
+        RunUntilWritten(StormStack.FilesPath);
+
+        Assert.Equal(target, NodeOfTask("uploads"));
     });
 
     private protected override Task<IVolumeSession> OpenAsync(string node, VolumeSessionRequest request, CancellationToken ct)
@@ -54,6 +85,26 @@ public sealed partial class An_operator_storm
             IVolumeSession? disk = request.OperationId.Length > 0 ? base.OpenAsync(node, onDisk, ct).Result : null;
             return new StackSession(this, onDisk.Volume, disk, _repository.Open(disk));
         });
+    }
+
+    private void EnableStackBackups()
+    {
+        _repository = new(Cluster.Time);
+        Cluster.Write(static tx => StoredRepositories.Put(tx, new() { Name = "offsite", Repository = Repository }));
+        WaitForPoolWith(Thread);
+        OnLeaderChange += StartStackLoops;
+        OnTick += CancelBackupThatWaits;
+        StartStackLoops();
+    }
+
+    /// <returns>The node of the directory.</returns>
+    private string BackUpBindAndRename()
+    {
+        EnableStackBackups();
+        Deploy(_file.WithBind);
+        Assert.Empty(Finish(Await(_backups.Backup(new() { Stack = Shop.Name }, StackCluster.Call))));
+        Deploy((_file with { Uploads = "renamed" }).WithBind, prune: true);
+        return NodeOfTask("renamed");
     }
 
     private void StartStackLoops()

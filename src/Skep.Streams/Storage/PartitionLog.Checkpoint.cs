@@ -29,7 +29,7 @@ internal sealed partial class PartitionLog
 
         writer.Uuid(Id.Topic);
         writer.Int32(Id.Index);
-        writer.Int64(Start);
+        writer.Int64(StartToList());
         writer.Int64(Synced.Offset);
         writer.Int64(Synced.Segment);
         writer.Int64(Synced.Position);
@@ -141,5 +141,12 @@ internal sealed partial class PartitionLog
             (long baseOffset, long generation) = (reader.Int64(), reader.Int64());
             _segments.Find(s => s.BaseOffset == baseOffset)?.Generation = generation;
         }
+    }
+
+    // A start after the synced records would hide the journal's later entries for the first segment. The journal has the deletion too.
+    private long StartToList()
+    {
+        long latestOnDisk = Math.Max(SyncedStart, Synced.Offset);
+        return _segments is [var first, ..] ? Math.Min(Start, Math.Max(latestOnDisk, first.BaseOffset)) : Start;
     }
 }

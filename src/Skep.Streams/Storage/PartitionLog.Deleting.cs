@@ -31,6 +31,7 @@ internal sealed partial class PartitionLog
             }
             else
             {
+                Flush();
                 DoubtTransactions(place.Offset);
                 NoteTruncation(JournalKind.Truncate, TruncateTo(place));
             }
@@ -46,6 +47,12 @@ internal sealed partial class PartitionLog
         if (Math.Min(before, End.Offset) <= Start)
         {
             return;
+        }
+
+        if (before >= End.Offset)
+        {
+            // The next record begins a new segment, and a replay reaches it only through this one.
+            Flush();
         }
 
         // The journal may still name them.
@@ -98,6 +105,7 @@ internal sealed partial class PartitionLog
     private void NoteTruncation(JournalKind kind, string[] gone)
     {
         IsBusy = true;
+        _isLazy = false; // so that the journal says where the next unsynced write begins
         Compaction.Truncate(End.Offset);
         Committed = Math.Min(Committed, End.Offset);
         _storedCommitted = Math.Min(_storedCommitted, Committed);
@@ -188,6 +196,7 @@ internal sealed partial class PartitionLog
             gone.Add(only.FileName(Id));
             Forget(only);
             End = new LogPlace(Start, Start, 0);
+            _isLazy = false;
         }
 
         return [.. gone];

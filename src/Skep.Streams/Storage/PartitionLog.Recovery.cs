@@ -11,6 +11,9 @@ internal sealed partial class PartitionLog
     // Whether the last entry for this log was read from the segment's file, with all that is after it.
     private bool _isReadOn;
 
+    // Whether the last segment's file may still hold truncated records after the log's end.
+    private bool _isTruncatedInReplay;
+
     // Data of the journal that follows records which were not found.
     private readonly List<(long Segment, long Position, byte[] Data)> _stranded = [];
 
@@ -33,7 +36,9 @@ internal sealed partial class PartitionLog
     public void Replay(in JournalEntry entry, ReadOnlySpan<byte> data)
     {
         LogPlace place = entry.Place;
-        if (entry.Kind == JournalKind.InFile && place.Offset > End.Offset && _isLazy && _segments is [.., var unsynced])
+        bool followsUnsyncedWrites = _isLazy && place.Offset > End.Offset
+            && entry.Kind is JournalKind.InFile or JournalKind.Truncate or JournalKind.Start;
+        if (followsUnsyncedWrites && _segments is [.., var unsynced])
         {
             ReadOn(unsynced, skipsCorruption: false);
         }
@@ -67,15 +72,17 @@ internal sealed partial class PartitionLog
                 }
                 else if (place.Offset <= End.Offset)
                 {
-                    TruncateTo(NotBeforeFirstSegment(place));
+                    TruncateTo(IsMissingBeforeFirstSegment(place.Offset) ? place : NotBeforeFirstSegment(place));
                 }
 
+                _isTruncatedInReplay = true;
                 (_isReadOn, _expected, Committed) = (false, (place.Offset, null), Math.Min(Committed, place.Offset));
                 (long, long) end = entry.Kind == JournalKind.Restart ? default : (place.Segment, place.Position);
                 _stranded.RemoveAll(s => (s.Segment, s.Position).CompareTo(end) >= 0);
                 break;
-            case JournalKind.Start:
-                DropBefore(Math.Max(Start, place.Offset));
+            case JournalKind.Start when place.Offset >= Start:
+                // An entry that is older than the partition list must drop nothing: the segments here may yet be truncated.
+                DropBefore(place.Offset);
                 break;
             case JournalKind.Committed:
                 Committed = Math.Max(Committed, place.Offset);
@@ -115,9 +122,15 @@ internal sealed partial class PartitionLog
         {
             Salvage([.. found.Where(static s => s.PatchEnd is null)], skipsCorruption || !isComplete);
         }
-        else if (_isLazy && _segments is [.., var unsynced])
+        else if (_isLazy && !_isTruncatedInReplay && _segments is [.., var unsynced])
         {
             ReadOn(unsynced, skipsCorruption: false);
+        }
+
+        if (Start > End.Offset)
+        {
+            // Records were deleted before they were synced.
+            DropAll(Start);
         }
 
         if (_files.Count > 0 && _segments is [.., var last])
@@ -185,6 +198,14 @@ internal sealed partial class PartitionLog
                 offset = view is not { } sound ? MissingAt(offset)!.To
                     : Math.Max(offset + 1, sound.Place.Segment < 0 ? sound.EndOffset : Math.Min(sound.EndOffset, to) - 1);
             }
+
+            Space.WithReserve(() => NoteEarlierRepairs(from, to));
+        }
+
+        if (_toVerify.Count > 0)
+        {
+            // A repaired batch may be that of a producer which has expired, and would make its next one look out of order.
+            Producers.Expire(NowMs - ProducerTable.ExpiryMs, Transactions);
         }
 
         _toVerify.Clear();
@@ -192,6 +213,8 @@ internal sealed partial class PartitionLog
 
     private bool IsDeleted(LogPlace place) => place != NotBeforeFirstSegment(place)
         || (place.Offset < Start && !_segments.Exists(s => s.BaseOffset == place.Segment));
+
+    private bool IsMissingBeforeFirstSegment(long offset) => offset > Start && _segments is [var first, ..] && offset < first.BaseOffset;
 
     // The partition list may be newer than an entry, and lack its segment. Later entries then write the first listed segment again.
     private LogPlace NotBeforeFirstSegment(LogPlace place)

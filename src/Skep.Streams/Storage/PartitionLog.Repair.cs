@@ -70,14 +70,7 @@ internal sealed partial class PartitionLog
             && batch.BaseOffset == to && batch.LastOffset < range.To && batch.LastOffset >= range.From && batch.IsIntact
             && !Placeholder.Is(batch) && Epochs.TryBackdate(batch.LeaderEpoch, batch.BaseOffset))
         {
-            Transactions.IsUsed |= batch.IsTransactional;
-            if (MayBeLatestOfItsProducer(batch))
-            {
-                Producers.Add(batch, TimeOf(batch));
-            }
-
-            segment?.MaxTimestamp = Math.Max(segment.MaxTimestamp, batch.MaxTimestamp);
-            segment?.RetentionTimestamp = Math.Max(segment.RetentionTimestamp, batch.MaxTimestamp);
+            NoteRepaired(segment, batch);
             (to, length, latest) = (batch.LastOffset + 1, length + batch.Bytes.Length, Math.Max(latest, batch.MaxTimestamp));
         }
 
@@ -116,6 +109,37 @@ internal sealed partial class PartitionLog
         _missing.InsertRange(
             index, ((MissingRange[])[range with { To = from }, range with { From = to, Bytes = rest }]).Where(static r => r.From < r.To));
         return to;
+    }
+
+    private void NoteRepaired(LogSegment? segment, in RecordBatch batch)
+    {
+        Transactions.IsUsed |= batch.IsTransactional;
+        if (MayBeLatestOfItsProducer(batch))
+        {
+            Producers.Add(batch, TimeOf(batch));
+        }
+
+        segment?.MaxTimestamp = Math.Max(segment.MaxTimestamp, batch.MaxTimestamp);
+        segment?.RetentionTimestamp = Math.Max(segment.RetentionTimestamp, batch.MaxTimestamp);
+    }
+
+    // After a crash, the partition list lacks the times and producers of the batches that were repaired since it was written.
+    private void NoteEarlierRepairs(long from, long to)
+    {
+        IEnumerable<LogSegment> segments = _segments.Skip(SegmentAt(from)).TakeWhile(s => s.BaseOffset < to).Where(s => s.Length > 0);
+        foreach (LogSegment file in segments.Concat(_patches.Where(p => p.BaseOffset < to && from < p.PatchEnd)))
+        {
+            SegmentIndex index = IndexOf(file);
+            using BatchScanner scanner = Scan(file, index, index.Before(from - file.BaseOffset), verifies: true);
+            while (scanner.Next(out StoredBatch batch) && batch.BaseOffset < to && batch.EndOffset <= End.Offset)
+            {
+                if (batch.EndOffset > from)
+                {
+                    LogSegment? segment = _segments.ElementAtOrDefault(SegmentAt(Math.Max(batch.BaseOffset, Start)));
+                    NoteRepaired(segment, scanner.Read(batch));
+                }
+            }
+        }
     }
 
     // A batch of a producer that has expired would make a later one look out of order. A stale index means that the log has skipped

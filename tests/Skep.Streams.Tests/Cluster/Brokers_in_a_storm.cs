@@ -24,6 +24,9 @@ public sealed class Brokers_in_a_storm
     public void Do_not_store_the_retry_of_an_unavailable_batch_again() => SimulatedCluster.Run(seed: 63956670, brokers: 4, Run);
 
     [Fact]
+    public void Find_repaired_records_by_their_time_after_a_crash() => SimulatedCluster.Run(seed: 42932098, brokers: 4, Run);
+
+    [Fact]
     public void Do_the_same_with_the_same_seed()
     {
         var logs = new List<string>();

@@ -10,12 +10,14 @@ internal sealed class LogsOnADisk
     private static readonly PartitionId[] Ids = [new(new Guid(1, 0, 0, new byte[8]), 0), new(new Guid(2, 0, 0, new byte[8]), 7)];
 
     private readonly Random _random;
+    private readonly LogWorkload _workload;
     private readonly List<(long Offset, int Value)>[] _written = [[], []];
 
     // Cut off, and perhaps not yet so on the disk.
     private readonly List<(long Offset, int Value)>[] _cutOff = [[], []];
 
-    // Cut off, and still in the file until the next append. A salvage cannot tell them from records that the journal has lost.
+    // Cut off or never synced, and still in the file until the next append. A salvage cannot tell them from records that the journal has
+    // lost.
     private readonly List<(long Offset, int Value)>[] _inFile = [[], []];
 
     // Cut off, and within the log again after a salvage. It may have found only some of them, and reports the others as missing.
@@ -27,9 +29,9 @@ internal sealed class LogsOnADisk
     private DataDirectory _directory;
     private int _value;
 
-    public LogsOnADisk(int seed)
+    public LogsOnADisk(int seed, LogWorkload workload)
     {
-        _random = new Random(seed);
+        (_random, _workload) = (new Random(seed), workload);
         _directory = Open();
     }
 
@@ -38,34 +40,39 @@ internal sealed class LogsOnADisk
     {
         int i = _random.Next(Ids.Length);
         PartitionLog log = _directory.Get(Ids[i]);
-        switch (_random.Next(100))
+        int choice = _random.Next(100);
+        if (choice < _workload.AppendBelow && !log.IsBusy)
         {
-            case < 60 when !log.IsBusy:
-                Append(i, log);
-                break;
-            case < 80:
-                _directory.Journal.WriteRound();
-                Array.ForEach(_cutOff, static c => c.Clear());
-                break;
-            case < 85:
-                Truncate(i, log);
-                break;
-            case < 90:
-                long start = _start[i] + _random.NextInt64((_durable[i] - _start[i]) + 1);
-                log.Delete(start);
-                _start[i] = Math.Max(start, _start[i]);
-                break;
-            case < 93:
-                log.CloseFiles();
-                _directory.Journal.EndFile();
-                _directory.CheckpointIfDue();
-                break;
-            default:
-                LosePower();
-                break;
+            Append(i, log);
+        }
+        else if (choice < _workload.SyncBelow)
+        {
+            Sync(i, log);
+        }
+        else if (choice < _workload.TruncateBelow)
+        {
+            Truncate(i, log);
+        }
+        else if (choice < _workload.DeleteBelow)
+        {
+            Delete(i, log);
+        }
+        else if (choice < 93)
+        {
+            log.CloseFiles();
+            _directory.Journal.EndFile();
+            _directory.CheckpointIfDue();
+        }
+        else
+        {
+            LosePower();
         }
 
-        Note();
+        if (!_workload.IsLazy)
+        {
+            NoteSynced();
+        }
+
         Check();
     }
 
@@ -73,7 +80,7 @@ internal sealed class LogsOnADisk
 
     private void Append(int i, PartitionLog log)
     {
-        log.Settings = new LogSettings(3000, TimeSpan.FromDays(1), IsLazy: false);
+        log.Settings = new LogSettings(_workload.SegmentBytes, TimeSpan.FromDays(1), _workload.IsLazy);
         int count = 1 + _random.Next(3);
         using var batches = new MemoryStream();
         long end = log.End.Offset;
@@ -94,6 +101,25 @@ internal sealed class LogsOnADisk
 
         log.Append(batches.ToArray());
         _inFile[i].Clear();
+    }
+
+    private void Sync(int i, PartitionLog log)
+    {
+        _directory.Journal.WriteRound();
+        Array.ForEach(_cutOff, static c => c.Clear());
+        if (_workload.IsLazy)
+        {
+            log.Flush();
+            _durable[i] = log.End.Offset;
+        }
+    }
+
+    private void Delete(int i, PartitionLog log)
+    {
+        long limit = _workload.DeletesUnsynced ? log.End.Offset : _durable[i];
+        long start = _start[i] + _random.NextInt64(limit - _start[i] + 1);
+        log.Delete(start);
+        _start[i] = Math.Max(start, _start[i]);
     }
 
     private void Truncate(int i, PartitionLog log)
@@ -125,18 +151,25 @@ internal sealed class LogsOnADisk
             _start[i] = log.Start;
             _written[i].AddRange(_cutOff[i]);
             _written[i].AddRange(_directory.Corruption == DataCorruption.None ? [] : _inFile[i]);
+            _inFile[i].AddRange(_written[i].Where(w => w.Offset >= log.End.Offset));
             _written[i].RemoveAll(w => w.Offset >= log.End.Offset);
             _salvaged[i].UnionWith(_directory.Corruption == DataCorruption.None ? [] : _cutOff[i].Select(static w => w.Offset));
+
+            // The partition list counts records that were never synced, so their bytes may be missing.
+            _salvaged[i].UnionWith(_written[i].Select(static w => w.Offset).Where(offset => _workload.IsLazy && offset >= _durable[i]));
             _salvaged[i].RemoveWhere(salvaged => salvaged >= log.End.Offset);
             _cutOff[i].Clear();
+            _durable[i] = log.End.Offset;
         }
     }
 
-    private void Note()
+    private void NoteSynced()
     {
         for (int i = 0; i < Ids.Length; i++)
         {
-            _durable[i] = _directory.Get(Ids[i]).Synced.Offset;
+            // A log that starts over is not on disk until it is no longer busy.
+            PartitionLog log = _directory.Get(Ids[i]);
+            _durable[i] = log.IsBusy ? Math.Min(_durable[i], log.Synced.Offset) : log.Synced.Offset;
         }
     }
 

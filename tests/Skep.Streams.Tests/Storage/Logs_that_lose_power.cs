@@ -8,21 +8,50 @@ public sealed class Logs_that_lose_power
     public void Have_all_that_was_on_disk_and_nothing_that_was_truncated()
     {
         const int TruncatesBeforeItsListedStart = 51268649, SalvagesAfterATruncation = 90782810, ListsNoSegment = 47025766;
-        const int SalvagesPartOfWhatWasTruncated = 24990838;
-        int[] regressions = [TruncatesBeforeItsListedStart, SalvagesAfterATruncation, ListsNoSegment, SalvagesPartOfWhatWasTruncated];
-        foreach (int seed in Seeds.Take(Seeds.For(150, 150, 3_000)).Concat(regressions))
+        const int SalvagesPartOfWhatWasTruncated = 24990838, TruncatesASegmentThatBeganAtItsListedStart = 42933553;
+        int[] regressions =
+        [
+            TruncatesBeforeItsListedStart, SalvagesAfterATruncation, ListsNoSegment, SalvagesPartOfWhatWasTruncated,
+            TruncatesASegmentThatBeganAtItsListedStart,
+        ];
+        Array.ForEach(regressions, static seed => Run(LogWorkload.Ordinary, seed));
+        RunSeeds(LogWorkload.Ordinary);
+    }
+
+    [Fact]
+    [Slow]
+    public void Replay_truncations_and_deletions_that_are_older_than_the_partition_list() => RunSeeds(LogWorkload.Dense);
+
+    [Fact]
+    [Slow]
+    public void Have_all_that_was_flushed_if_the_topic_does_not_sync_each_batch() => RunSeeds(LogWorkload.Dense with { IsLazy = true });
+
+    [Theory]
+    [InlineData(3742)]
+    [InlineData(11219)]
+    public void Replay_a_truncation_within_records_that_are_missing_at_the_start(int seed) =>
+        Run(LogWorkload.Dense with { DeletesUnsynced = false }, seed);
+
+    private static void RunSeeds(LogWorkload workload)
+    {
+        foreach (int seed in Seeds.Take(Seeds.For(150, 150, 3_000)))
         {
-            var logs = new LogsOnADisk(seed);
-            for (int step = 0; step < 300; step++)
+            Run(workload, seed);
+        }
+    }
+
+    private static void Run(LogWorkload workload, int seed)
+    {
+        var logs = new LogsOnADisk(seed, workload);
+        for (int step = 0; step < 300; step++)
+        {
+            try
             {
-                try
-                {
-                    logs.Next();
-                }
-                catch (Exception e)
-                {
-                    throw new InvalidOperationException($"seed {seed}, step {step}: {e.Message}", e);
-                }
+                logs.Next();
+            }
+            catch (Exception e)
+            {
+                throw new InvalidOperationException($"seed {seed}, step {step}: {e.Message}", e);
             }
         }
     }

@@ -196,13 +196,15 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
         VolumeStepResult activated =
             await session.RunAsync(new VolumeStep { Action = StepAction.Activate, ReplacedVolume = ReplacedSuffix }, ct);
         await _attempt.WarnAsync(activated.Warnings, ct);
-        await _attempt.WriteAsync((tx, _) => AcceptAsLatest(tx, from.Path), ct);
+        await _attempt.WriteAsync((tx, _) => AcceptAsLatest(tx, from.Path, to.NodeId), ct);
     }
 
-    // After a restore of the cluster, a task waits while another node may have newer files. The user has chosen these.
-    private void AcceptAsLatest(WriteTransaction tx, string path)
+    // After a restore of the cluster, a task waits while another node may have newer files. The user has chosen these,
+    // but not those of a node to which a service stays pinned if the restore is abandoned.
+    private void AcceptAsLatest(WriteTransaction tx, string path, string nodeId)
     {
         foreach (Docker.Swarmkit.V1.Service service in StackData.ServicesByStack(tx)[plan.Stack.Name]
+            .Where(service => (HostBinds.NodeOf(service.Spec) ?? nodeId) == nodeId)
             .Where(service => HostBinds.PathsOf(service.Spec.Task).Exists(bound => HostBinds.IsWithin(bound, path))))
         {
             ServiceData.Change(tx, service, static found => found.RestoredAt = null);
@@ -338,6 +340,10 @@ internal sealed class StackRestore(BackupParts parts, RestorePlan plan, BackupRe
             {
                 stored.IsActivating = true;
                 MovePins(tx);
+                foreach ((BackedUpVolume from, RestoredVolume to) in plan.Directories)
+                {
+                    AcceptAsLatest(tx, from.Path, to.NodeId);
+                }
             },
             ct);
         DeployStackResponse response = await parts.Stacks.DeployAsync(plan.FinalDeployment(), plan.Data, author, ct);

@@ -1,10 +1,13 @@
 using System.Text.RegularExpressions;
 using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
+using Skep.Manager.Orchestration;
 using Skep.Manager.StackBackups;
 using Skep.Manager.Tests.StackBackups;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.VolumeOperations;
+using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.V1;
 using StepAction = Skep.V1.VolumeStep.Types.Action;
@@ -55,6 +58,33 @@ public sealed partial class An_operator_storm
         Deploy((_file with { Uploads = nextName }).WithBind, prune: true);
 
         Assert.NotEqual(home, NodeOfTask(nextName));
+    });
+
+    [Fact]
+    public Task The_check_for_newer_files_stays_while_a_service_is_pinned_away_from_the_restored_directory() => RunAsync(() =>
+    {
+        string home = BackUpBindAndRename();
+        Cluster.Drain(home);
+        RunUntil(() => !Containers.Any());
+        Service renamed = Cluster.Service(IdOf("renamed"));
+        Cluster.Write(tx => ServiceData.Change(tx, renamed, found => found.RestoredAt = Cluster.Time.GetUtcNow().ToTimestamp()));
+        string? pin = home, pinWhenCheckEnded = null;
+        Cluster.OnCommit += commit =>
+        {
+            List<object> changed = [.. commit.Changes.Select(static change => change.Object)];
+            pin = changed.OfType<Service>().LastOrDefault(s => s.Id == renamed.Id) is { } now ? HostBinds.NodeOf(now.Spec) : pin;
+            if (changed.OfType<Resource>().Select(ServiceData.Stored.Read).Any(EndsCheck))
+            {
+                pinWhenCheckEnded ??= pin;
+            }
+        };
+
+        Assert.Empty(Finish(StartRestore().Operation));
+        RunUntilWritten(StormStack.FilesPath);
+
+        Assert.Equal(NodeOfTask("uploads"), pinWhenCheckEnded);
+
+        bool EndsCheck((string Key, StoredServiceData Value)? data) => data is (var id, { RestoredAt: null }) && id == renamed.Id;
     });
 
     [Fact]

@@ -16,7 +16,9 @@ internal sealed class RestoredDirectories(IStoreView view, RestoredStack stack, 
     /// <summary>The node where the stack binds a directory now, or else that of a volume that it needs; null if none is alive.</summary>
     public string? FindLiveNode(BackedUpVolume directory)
     {
-        IEnumerable<string?> ofBinds = FindWriters(directory).Select(static service => HostBinds.NodeOf(service.Spec));
+        IEnumerable<string?> ofBinds = StackData.ServicesByStack(view)[stack.Name]
+            .Where(service => directory.Services.Contains(service.Spec.Annotations.Name))
+            .Select(static service => HostBinds.NodeOf(service.Spec));
         IEnumerable<string?> ofVolumes =
             ServicesWith(directory).SelectMany(VolumeGroups.MountedBy).Select(volume => VolumeChecks.FindNode(view, volume));
         return ofBinds.Concat(ofVolumes).FirstOrDefault(nodeId => nodeId is not null && !TaskFacts.IsLost(view.Get<Node>(nodeId)));
@@ -30,7 +32,7 @@ internal sealed class RestoredDirectories(IStoreView view, RestoredStack stack, 
         List<Service> named = pinned.FindAll(service => directory.Services.Contains(service.Spec.Annotations.Name));
         List<Service> newer = pinned.FindAll(service =>
             !stack.Manifest.Volumes.Any(volume => volume.Services.Contains(service.Spec.Annotations.Name))
-            && HostBinds.PathsOf(service.Spec.Task).Exists(bound => HostBinds.IsWithin(bound, directory.Path)));
+            && WritesTo(service.Spec, directory) && !IsRestoredWithOtherData(service));
 
         // One path can have unrelated data on different nodes.
         if (named.Count > 0)
@@ -39,6 +41,9 @@ internal sealed class RestoredDirectories(IStoreView view, RestoredStack stack, 
         }
         bool isOnOneNode = newer.DistinctBy(static service => HostBinds.NodeOf(service.Spec)).Count() == 1;
         return isOnOneNode && stack.Manifest.Volumes.Where(stack.IsDirectory).Count(Overlaps) == 1 ? newer : [];
+
+        bool IsRestoredWithOtherData(Service service) =>
+            restored.Services.Any(s => s.Spec.Annotations.Name == service.Spec.Annotations.Name && !WritesTo(s.Spec, directory));
 
         bool Overlaps(BackedUpVolume other) =>
             HostBinds.IsWithin(other.Path, directory.Path) || HostBinds.IsWithin(directory.Path, other.Path);
@@ -57,6 +62,9 @@ internal sealed class RestoredDirectories(IStoreView view, RestoredStack stack, 
             }
         }
     }
+
+    private static bool WritesTo(ServiceSpec spec, BackedUpVolume directory) =>
+        HostBinds.PathsOf(spec.Task).Exists(bound => HostBinds.IsWithin(bound, directory.Path));
 
     private static bool MustShareNode(ServiceSpec one, ServiceSpec other) =>
         VolumeGroups.MountedBy(one).Intersect(VolumeGroups.MountedBy(other)).Any()

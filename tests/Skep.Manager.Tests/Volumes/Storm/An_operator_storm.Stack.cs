@@ -88,7 +88,7 @@ public sealed partial class An_operator_storm
     });
 
     [Fact]
-    public Task A_directory_is_restored_where_a_service_renamed_since_the_backup_binds_it() => RunAsync(() =>
+    public Task A_service_that_was_renamed_and_moved_since_the_backup_returns_to_its_restored_directory() => RunAsync(() =>
     {
         string home = BackUpBindAndRename(), target = Nodes.First(node => node != home);
         Change("renamed", static spec => spec.Replicated.Replicas = 0);
@@ -100,7 +100,8 @@ public sealed partial class An_operator_storm
         Assert.Empty(Finish(StartRestore().Operation));
         RunUntilWritten(StormStack.FilesPath);
 
-        Assert.Equal(target, NodeOfTask("uploads"));
+        Assert.Equal(home, NodeOfTask("uploads"));
+        Assert.Equal(home, HostBinds.NodeOf(Cluster.Service(IdOf("renamed")).Spec));
     });
 
     private protected override Task<IVolumeSession> OpenAsync(string node, VolumeSessionRequest request, CancellationToken ct)

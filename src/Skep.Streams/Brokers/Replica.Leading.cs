@@ -141,9 +141,10 @@ internal sealed partial class Replica
     private bool AwaitsRepair(ReplicaRequest request) =>
         request.IsVersion1 && _log.MissingAt(request.End) is { State: not MissingState.Lost };
 
-    // The start that all in-sync replicas have on disk.
-    private long LowWatermark(PartitionState state) =>
-        state.InSync.Min(r => r == _self!.Id ? _log.SyncedStart : _followerStarts.GetValueOrDefault(r));
+    // The start that all replicas have on disk which are in sync, or may become so without another fetch.
+    private long LowWatermark(PartitionLeader leader) => leader.State.Replicas
+        .Where(r => r != _self!.Id && leader.WaitsFor(r, _clock()))
+        .Select(r => _followerStarts.GetValueOrDefault(r)).Append(_log.SyncedStart).Min();
 
     // A follower that waits has everything up to now, however old its request is.
     private void HearFollowers()

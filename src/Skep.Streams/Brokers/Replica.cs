@@ -251,7 +251,7 @@ internal sealed partial class Replica
         EndUpTo(_waitingForAll, leader.HighWatermark);
         if (_waitingForDeletion.Count > 0)
         {
-            EndUpTo(_waitingForDeletion, LowWatermark(leader.State));
+            EndUpTo(_waitingForDeletion, LowWatermark(leader));
         }
 
         if (leader.HighWatermark > HighWatermark)

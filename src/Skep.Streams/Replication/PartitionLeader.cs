@@ -151,6 +151,13 @@ public sealed class PartitionLeader
         Commit(now);
     }
 
+    /// <summary>
+    /// Whether writes and deletions wait for a follower. Those that may be in sync already count, and those that may have left still do.
+    /// So do those that are about to come in: under steady load they would never have all that is committed.
+    /// </summary>
+    internal bool WaitsFor(int replica, TimeSpan now) =>
+        State.InSync.Contains(replica) || _proposed.Contains(replica) || IsComing(_followers[replica], now);
+
     // The in-sync replicas to hand the partition to; none if this broker is to keep it.
     private ImmutableArray<int> Successors(ImmutableArray<int> wanted)
     {
@@ -177,8 +184,6 @@ public sealed class PartitionLeader
     private bool IsComing(Progress follower, TimeSpan now) =>
         follower.IsNear && KeepsUp(follower, now) && follower.Synced >= _epochStart;
 
-    // Replicas that may be in sync already count, and those that may have left still do. So do those that are about to come in: under
-    // steady load they would never have all that is committed.
     private void Commit(TimeSpan now)
     {
         if (!HasEnoughInSync)
@@ -189,7 +194,7 @@ public sealed class PartitionLeader
         long committed = Synced;
         foreach ((int replica, Progress follower) in _followers)
         {
-            if (State.InSync.Contains(replica) || _proposed.Contains(replica) || IsComing(follower, now))
+            if (WaitsFor(replica, now))
             {
                 committed = Math.Min(committed, follower.Synced);
             }

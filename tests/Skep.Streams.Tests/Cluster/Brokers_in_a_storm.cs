@@ -27,6 +27,10 @@ public sealed class Brokers_in_a_storm
     public void Find_repaired_records_by_their_time_after_a_crash() => SimulatedCluster.Run(seed: 42932098, brokers: 4, Run);
 
     [Fact]
+    public void Let_a_deletion_wait_for_a_replica_that_is_joining_the_in_sync_replicas() =>
+        SimulatedCluster.Run(seed: 79580826, brokers: 4, Run);
+
+    [Fact]
     public void Do_the_same_with_the_same_seed()
     {
         var logs = new List<string>();

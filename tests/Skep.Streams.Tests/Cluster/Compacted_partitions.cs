@@ -19,6 +19,10 @@ public sealed class Compacted_partitions
         SimulatedCluster.Run(seed: 94584547, brokers: 4, RunStormAndCheck);
 
     [Fact]
+    public void Are_compacted_after_a_batch_was_lost_before_it_was_committed() =>
+        SimulatedCluster.Run(seed: 79580413, brokers: 4, RunStormAndCheck);
+
+    [Fact]
     public void Get_no_aborted_record_back_from_a_repair_that_was_compacted_before_a_restart() =>
         SimulatedCluster.Run(seed: 85601114, brokers: 4, RunStormAndCheck);
 

@@ -139,6 +139,10 @@ internal sealed class KeyedPartition
         [.. records.GroupBy(static r => r.Key).Select(static k => k.Last())
             .Where(static r => r.Value is not null).OrderBy(static r => r.Offset)];
 
+    private static bool IsLostBeforeCommit(Replica leader, Acknowledgement result) =>
+        result.Message?.Contains("before it was committed", StringComparison.Ordinal) == true
+        && leader.Missing is [_, ..] missing && missing.All(static range => range.State == MissingState.Lost);
+
     private void Finish()
     {
         for (int tries = 0; _producers.Any(static p => p.Requests.Count > 0); tries++)
@@ -229,6 +233,11 @@ internal sealed class KeyedPartition
                 if (result.Error == 0 && ReferenceEquals(producer.Requests.FirstOrDefault(), request))
                 {
                     producer.Requests.Dequeue().OnAcknowledged(result.BaseOffset);
+                }
+                else if (IsLostBeforeCommit(replica, result) && ReferenceEquals(producer.Requests.FirstOrDefault(), request))
+                {
+                    // Its retries are refused until the client gives up. It was never acknowledged, so the model does not have it.
+                    producer.Requests.Dequeue();
                 }
             }))));
         }

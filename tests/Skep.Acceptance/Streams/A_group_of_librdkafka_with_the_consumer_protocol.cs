@@ -18,7 +18,8 @@ public sealed class A_group_of_librdkafka_with_the_consumer_protocol
         await using Member first = new(c, group), second = new(c, group);
         Task ReadsAsync(int each) => Wait.Until(
             $"each member has {each} partitions",
-            () => group.Owners.Count == Partitions && group.Owners.Values.CountBy(static m => m).All(owner => owner.Value == each));
+            () => Task.FromResult(group.Owners.Count == Partitions && group.Owners.Values.CountBy(static m => m).All(o => o.Value == each)),
+            async () => $"{group.Owners.Count} owned, {group.Shared.Count} shared\n{await Brokers.OkAsync(c, "why", "billing")}");
 
         await ReadsAsync(3);
         await using (new Member(c, group))

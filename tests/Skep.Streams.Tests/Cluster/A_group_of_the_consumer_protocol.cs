@@ -1,4 +1,5 @@
 using Skep.Kafka;
+using Skep.Streams.Groups.Assigned;
 using Skep.Streams.Metadata;
 using Skep.Streams.Storage;
 using Skep.V1;
@@ -54,6 +55,28 @@ public sealed class A_group_of_the_consumer_protocol
         cluster.Managers.Leader.Process.Kill(isSilent: false);
 
         Assert.False(cluster.Scheduler.RunUntil(() => !members[0].Owned.SetEquals(before), seconds: 30));
+    });
+
+    [Fact]
+    public void Repeats_an_assignment_until_the_member_confirms_it() => WithTopic(seeds: 1, cluster =>
+    {
+        var group = new AssignedGroup(Group, 0);
+        ConsumerGroupHeartbeatResponse Send(string member, int epoch, OwnedTopic[]? owned) => group.Heartbeat(
+            new() { MemberId = member, MemberEpoch = epoch, SubscribedTopicNames = ["orders"], TopicPartitions = owned },
+            new("client", "host", ""), cluster.Managers.Metadata, cluster.Scheduler.Now);
+        int Confirm(ConsumerGroupHeartbeatResponse response) => Send(
+            "a",
+            response.MemberEpoch,
+            [.. response.Assignment!.TopicPartitions.Select(static t => new OwnedTopic { TopicId = t.TopicId, Partitions = t.Partitions })])
+            .MemberEpoch;
+        int epoch = Confirm(Send("a", 0, []));
+        Send("b", 0, []);
+
+        ConsumerGroupHeartbeatResponse lost = Send("a", epoch, owned: null), repeated = Send("a", epoch, owned: null);
+
+        Assert.Equal(6, lost.Assignment!.TopicPartitions[0].Partitions.Length);
+        Assert.Equal(lost.Assignment.TopicPartitions[0].Partitions, repeated.Assignment?.TopicPartitions[0].Partitions);
+        Assert.Null(Send("a", Confirm(repeated), owned: null).Assignment);
     });
 
     [Fact]

@@ -38,7 +38,10 @@ internal sealed partial class AssignedGroup
         Update(member, request, client);
         Assign(metadata);
         bool hasMoved = Reconcile(member, owned, now);
-        bool mayLackAssignment = request.MemberEpoch != member.State.Epoch || owned?.SetEquals(member.Assigned) == false;
+
+        // After a timeout, librdkafka repeats its heartbeat without its partitions, so nothing shows that a response was lost.
+        member.HasConfirmed = owned?.SetEquals(member.Assigned) ?? (member.HasConfirmed && !hasMoved);
+        bool mayLackAssignment = request.MemberEpoch != member.State.Epoch || !member.HasConfirmed;
         int intervalMs = metadata.Defaults.ConsumerHeartbeatMs;
         return new()
         {

@@ -30,6 +30,9 @@ internal sealed class AssignedMember(AssignedMemberState state, TimeSpan now)
     /// </summary>
     public HashSet<PartitionId> Target { get; set; } = ToSet(state.Assigned);
 
+    /// <summary>Whether it has reported <see cref="Assigned"/> as its own. This is not stored: a new coordinator assumes not.</summary>
+    public bool HasConfirmed { get; set; }
+
     /// <summary>The time of its last heartbeat.</summary>
     public TimeSpan Heard { get; set; } = now;
 

@@ -167,7 +167,7 @@ internal sealed class LogsOnADisk
     {
         for (int i = 0; i < Ids.Length; i++)
         {
-            // A log that starts over is not on disk until it is no longer busy.
+            // While a log is busy, its synced offset can be that of a restart which is not on disk.
             PartitionLog log = _directory.Get(Ids[i]);
             _durable[i] = log.IsBusy ? Math.Min(_durable[i], log.Synced.Offset) : log.Synced.Offset;
         }

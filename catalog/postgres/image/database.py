@@ -11,7 +11,7 @@ import patroni_api
 import settings
 
 WRITE_SECONDS = 5
-ELECTION_SECONDS = 10  # longer than Patroni needs to promote a member
+ELECTION_SECONDS = 15  # longer than Patroni needs to promote a member
 SEGMENT_BYTES = 16 << 20
 MAX_LAG_BYTES = 4 * SEGMENT_BYTES
 NO_PRIMARY = "there is no primary"

@@ -1,7 +1,7 @@
 """Runs patroni or patronictl with this package's changes.
 
 Only this cluster's members can read and write its znodes; Patroni itself sets only x509 ACLs. The others are in
-choice, rewind and strict_mode.
+catch_up, choice, rewind and strict_mode.
 """
 
 import functools
@@ -10,6 +10,7 @@ import sys
 
 from kazoo.security import make_digest_acl
 
+import catch_up
 import choice
 import rewind
 import settings
@@ -28,6 +29,7 @@ def main():
     else:
         from patroni.__main__ import main as program
 
+        catch_up.before_failover()
         choice.guard()
         rewind.guard()
         rewind.count_last_checkpoint()

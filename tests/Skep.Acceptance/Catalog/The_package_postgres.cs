@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Skep.Acceptance.Networks;
 
 namespace Skep.Acceptance.Catalog;
@@ -6,6 +7,38 @@ namespace Skep.Acceptance.Catalog;
 public sealed class The_package_postgres(ITestOutputHelper output)
 {
     private const string Numbers = "select number from numbers";
+
+    // Suspends the sender of the synchronous replica, and ends when the other replica has received more.
+    private const string LeaveSynchronousReplicaBehind = """
+        import os, psycopg2, signal, time
+        connection = psycopg2.connect(host="/tmp", user="postgres", options="-c synchronous_commit=local")
+        connection.autocommit = True
+        sql = connection.cursor()
+        def one(query, *parameters):
+            sql.execute(query, parameters)
+            return sql.fetchone()[0]
+        os.kill(one("SELECT pid FROM pg_stat_replication WHERE sync_state = 'sync'"), signal.SIGSTOP)
+        end = one("SELECT pg_logical_emit_message(true, '', '')")
+        while not one("SELECT max(flush_lsn) >= %s FROM pg_stat_replication", end):
+            time.sleep(0.05)
+        """;
+
+    // Prints whether a member would copy this log if it had the same one, and if its last byte differed.
+    private const string CompareLogs = """
+        import pathlib, sys, tempfile
+        sys.path.append("/app")
+        import catch_up, database, settings
+        sql = database.connect(host="/tmp", user="postgres").cursor()
+        sql.execute("SELECT (pg_walfile_name_offset(l - 1)).*, (l - '0/0')::bigint FROM pg_current_wal_flush_lsn() l")
+        name, last, end = sql.fetchone()
+        log = bytearray((settings.DATA / "pg_wal" / name).read_bytes())
+        settings.DATA = pathlib.Path(tempfile.mkdtemp())
+        (settings.DATA / "pg_wal").mkdir()
+        for change in (0, 1):
+            log[last] ^= change
+            (settings.DATA / "pg_wal" / name).write_bytes(log)
+            print(database.one(sql, f"SELECT {catch_up.has_same_log(int(name[:8], 16), end)}"))
+        """;
 
     [Fact]
     public Task Keeps_its_data_through_new_members_a_drain_a_power_failure_a_restore_and_a_new_installation() => CatalogCluster.RunAsync(
@@ -122,8 +155,17 @@ public sealed class The_package_postgres(ITestOutputHelper output)
     {
         await c.UntilReplicatingAsync();
         LanNode primary = (await c.QueryAsync("select 1")).Node;
+        SwarmTask[] members = [.. await c.Skep.RunningAsync("db_member")];
+        SwarmTask member = members.Single(task => task.NodeId == primary.Id);
+        Assert.Equal("True\nFalse", (await c.ExecAsync(member, "python3", "-c", CompareLogs)).Trim());
+
+        await c.ExecAsync(member, "python3", "-c", LeaveSynchronousReplicaBehind);
         await c.PowerOffAsync(primary);
         await writers.ContinueAsync();
+
+        // A replica that was ahead of the new primary would have ended its task, to be rewound by the next one.
+        IEnumerable<string> running = (await c.Skep.RunningAsync("db_member")).Select(static task => task.Id);
+        Assert.Empty(members.Except([member]).Select(static task => task.Id).Except(running));
         await c.Lan.UntilPrintsAsync($"lacks redundancy: 2 of 3 members are healthy[^$]*Start {primary.Name}", "cluster", "status");
         await c.PowerOnAsync(primary);
         await c.UntilReplicatingAsync();

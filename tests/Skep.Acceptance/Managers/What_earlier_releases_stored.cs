@@ -12,7 +12,7 @@ namespace Skep.Acceptance.Managers;
 /// What users of each release have on their disks, as eng/keep-release.sh wrote it into Released/. The managers' certificate in it
 /// expires after three months, and a manager renews its own. Opening it with a clock 400 days ahead shows that nothing else expires.
 /// </summary>
-public sealed class What_earlier_releases_stored
+public sealed class What_earlier_releases_stored : IClassFixture<StoredWebhook>
 {
     public static readonly TheoryData<string> Releases = [.. Directory.EnumerateDirectories(Kept()).Select(
         static f => Path.GetFileName(f))];
@@ -22,16 +22,23 @@ public sealed class What_earlier_releases_stored
     public static readonly TheoryData<string> ReleasesWithStacks =
         [.. Releases.Select(static row => row.Data).Where(HasStacks)];
 
+    private readonly StoredWebhook _webhook;
+
+    public What_earlier_releases_stored(StoredWebhook webhook)
+    {
+        _webhook = webhook;
+        _webhook.ForgetMessages();
+    }
+
     [Theory]
     [MemberData(nameof(ReleasesNowAndLater))]
     public async Task A_state_directory_opens_with_all_that_was_in_it(string release, int daysAhead)
     {
         Programs.Need();
         string server = $"127.0.0.1:{Ports.Free()}";
-        await using var webhook = new StoredWebhook();
         await using var c = new SkepCluster { Program = ReadablePrograms.Swarmd, ClockOffsetDays = daysAhead };
         await OpenStateAsync(c, release, ["--coordination", server, .. ConsoleFlags(), .. Brokers.Flags()]);
-        await HasAllAsync(c, release, webhook);
+        await HasAllAsync(c, release);
 
         await using CoordinationClient client = await CoordinationClient.ConnectAsync(server, TestContext.Current.CancellationToken);
         Assert.Equal("three", Encoding.UTF8.GetString((await client.GetDataAsync("/app")).Data.Span));
@@ -56,7 +63,6 @@ public sealed class What_earlier_releases_stored
     [MemberData(nameof(ReleasesWithStacks))]
     public async Task A_stack_runs_with_its_image_its_secret_and_the_backup_of_its_volume(string release)
     {
-        await using var webhook = new StoredWebhook();
         await using DockerEngine engine = await DockerEngine.StartAsync("unshare", "--net");
         await using var c = new SkepCluster();
         await OpenStateAsync(c, release, ["--engine-addr", "unix://" + engine.Socket, .. Brokers.Flags()]);
@@ -82,14 +88,13 @@ public sealed class What_earlier_releases_stored
     public async Task A_backup_is_restored_with_all_that_was_in_it(string release, int daysAhead)
     {
         string server = $"127.0.0.1:{Ports.Free()}";
-        await using var webhook = new StoredWebhook();
         await using var c = new SkepCluster { ClockOffsetDays = daysAhead };
         await c.FoundAsync(
         [
             "--restore", Kept(release, "backup"), "--restore-passphrase-file", Kept(release, "passphrase"),
             "--coordination", server, .. ConsoleFlags(),
         ]);
-        await HasAllAsync(c, release, webhook);
+        await HasAllAsync(c, release);
 
         // Fencing tokens come from the clock, also where the backup has no zxid.
         await using CoordinationClient client = await CoordinationClient.ConnectAsync(server, TestContext.Current.CancellationToken);
@@ -136,7 +141,7 @@ public sealed class What_earlier_releases_stored
         await c.FoundAsync(flags);
     }
 
-    private static async Task HasAllAsync(SkepCluster c, string release, StoredWebhook webhook)
+    private async Task HasAllAsync(SkepCluster c, string release)
     {
         Assert.Matches(@"web +redis:3\.0\.5 +0/0", await c.OkAsync("service", "ls"));
         Assert.Contains("settings", await c.OkAsync("config", "ls"), StringComparison.Ordinal);
@@ -158,7 +163,7 @@ public sealed class What_earlier_releases_stored
             await HasStackAndJobAsync(c, release);
             await TokenIsAcceptedAsync(c, release);
             await c.OkAsync("alert", "test", "ops");
-            await webhook.GetsSignedMessageAsync(File.ReadLines(Kept(release, "webhook-secret")).First());
+            await _webhook.GetsSignedMessageAsync(File.ReadLines(Kept(release, "webhook-secret")).First());
         }
     }
 

@@ -6,10 +6,10 @@ using System.Text;
 namespace Skep.Acceptance.Upgrades;
 
 /// <summary>
-/// Listens at the address of the alert receiver that eng/keep-release.sh stores. Start it before a manager with that
-/// state. The address is fixed, so only one test class can use it.
+/// Listens at the address of the alert receiver that eng/keep-release.sh stores. The address is fixed, so only one test class can use
+/// it, as its fixture. It cannot be bound anew for each test: a process that another test starts holds the closed socket until its exec.
 /// </summary>
-internal sealed class StoredWebhook : IAsyncDisposable
+public sealed class StoredWebhook : IAsyncDisposable
 {
     private readonly HttpListener _listener = new() { Prefixes = { "http://127.0.46.1:14280/" } };
     private readonly ConcurrentQueue<(string Content, string? Signature)> _messages = [];
@@ -20,6 +20,8 @@ internal sealed class StoredWebhook : IAsyncDisposable
         _listener.Start();
         _serving = ServeAsync();
     }
+
+    public void ForgetMessages() => _messages.Clear();
 
     public Task GetsSignedMessageAsync(string secret)
     {

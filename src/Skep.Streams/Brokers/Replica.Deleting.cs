@@ -63,7 +63,8 @@ internal sealed partial class Replica
     }
 
     /// <summary>
-    /// Waits until all in-sync replicas have stored the new log start offset, so that no future leader brings deleted records back.
+    /// Waits until all replicas that are in sync, or about to be, have stored the new log start offset, so that none of them brings
+    /// deleted records back as a leader.
     /// </summary>
     public void WaitForDeletion(long start, TimeSpan expires, Acknowledgement result)
     {

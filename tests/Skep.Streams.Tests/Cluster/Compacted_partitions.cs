@@ -19,8 +19,16 @@ public sealed class Compacted_partitions
         SimulatedCluster.Run(seed: 94584547, brokers: 4, RunStormAndCheck);
 
     [Fact]
-    public void Are_compacted_after_a_batch_was_lost_before_it_was_committed() =>
-        SimulatedCluster.Run(seed: 79580413, brokers: 4, RunStormAndCheck);
+    public void Are_compacted_after_a_batch_was_lost_before_it_was_committed_and_the_status_names_the_loss() =>
+        SimulatedCluster.Run(seed: 79580413, brokers: 4, static cluster =>
+        {
+            KeyedPartition keyed = RunStorm(cluster);
+
+            keyed.CheckAllReplicas();
+            Assert.NotEqual(0, keyed.LostBatches);
+            StreamsStatus status = cluster.Managers.Leader.Service.Findings().OfCluster();
+            Assert.Contains(status.Findings, static finding => finding.Text.Contains("are lost", StringComparison.Ordinal));
+        });
 
     [Fact]
     public void Get_no_aborted_record_back_from_a_repair_that_was_compacted_before_a_restart() =>
@@ -227,14 +235,16 @@ public sealed class Compacted_partitions
         keyed.CheckAllReplicas();
     });
 
-    private static void RunStormAndCheck(SimulatedCluster cluster)
+    private static void RunStormAndCheck(SimulatedCluster cluster) => RunStorm(cluster).CheckAllReplicas();
+
+    private static KeyedPartition RunStorm(SimulatedCluster cluster)
     {
         var keyed = new KeyedPartition(cluster, [1, 2, 3]);
 
         new Storm(cluster) { Clients = keyed.Work }.Run(seconds: 60);
 
         cluster.Heal();
-        keyed.CheckAllReplicas();
+        return keyed;
     }
 
     private static void Set(SimulatedCluster cluster, KeyedPartition keyed, string name, string value) => cluster.Managers.Propose(

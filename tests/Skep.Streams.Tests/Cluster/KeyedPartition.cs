@@ -32,6 +32,9 @@ internal sealed class KeyedPartition
     /// <summary>The last record of each key that is not deleted.</summary>
     public KeyedRecord[] Latest => Fold(_committed.Values);
 
+    /// <summary>How many batches the producers gave up, because they were lost before they were committed.</summary>
+    public int LostBatches { get; private set; }
+
     private Random Random => _cluster.Random;
 
     public PartitionLog LogAt(int broker) => _cluster[broker].Broker!.Data.Get(Partition.Id);
@@ -139,9 +142,14 @@ internal sealed class KeyedPartition
         [.. records.GroupBy(static r => r.Key).Select(static k => k.Last())
             .Where(static r => r.Value is not null).OrderBy(static r => r.Offset)];
 
-    private static bool IsLostBeforeCommit(Replica leader, Acknowledgement result) =>
-        result.Message?.Contains("before it was committed", StringComparison.Ordinal) == true
-        && leader.Missing is [_, ..] missing && missing.All(static range => range.State == MissingState.Lost);
+    // Whether a leader has appended the batch, and no replica has it any more.
+    private bool IsLost(byte[]? batch, Replica leader)
+    {
+        PartitionLog? log = _cluster.Brokers.FirstOrDefault(b => b.Broker?.Find(Partition.Id) == leader)?.Broker!.Data.Get(Partition.Id);
+        return log is not null && RecordBatch.TryRead(batch, out RecordBatch read)
+            && log.Producers.Check(read, out long offset) == SequenceResult.Repeated
+            && leader.Missing.Any(range => range.State == MissingState.Lost && range.From <= offset && offset < range.To);
+    }
 
     private void Finish()
     {
@@ -220,7 +228,8 @@ internal sealed class KeyedPartition
                 {
                     _committed.Add(offset + record.Offset, record with { Offset = offset + record.Offset });
                 }
-            }));
+            },
+            batch));
     }
 
     private void Send(Producer producer)
@@ -230,14 +239,17 @@ internal sealed class KeyedPartition
             AtALeader(replica => request.Send(replica, new Result(result => _cluster.Scheduler.After(TimeSpan.Zero, null, () =>
             {
                 producer.LastError = $"{result.Error} {result.Message}";
-                if (result.Error == 0 && ReferenceEquals(producer.Requests.FirstOrDefault(), request))
+                bool isPending = ReferenceEquals(producer.Requests.FirstOrDefault(), request);
+                if (isPending && result.Error == 0)
                 {
                     producer.Requests.Dequeue().OnAcknowledged(result.BaseOffset);
                 }
-                else if (IsLostBeforeCommit(replica, result) && ReferenceEquals(producer.Requests.FirstOrDefault(), request))
+                else if (isPending && result.Error == KafkaError.StorageError && IsLost(request.Batch, replica))
                 {
                     // Its retries are refused until the client gives up. It was never acknowledged, so the model does not have it.
+                    // A client would also abort its transaction. This one goes on, so the other batches must still be kept.
                     producer.Requests.Dequeue();
+                    LostBatches++;
                 }
             }))));
         }
@@ -245,7 +257,7 @@ internal sealed class KeyedPartition
 
     private void AtALeader(Action<Replica> request) => Partition.AtALeader(request);
 
-    private sealed record Request(Action<Replica, Acknowledgement> Send, Action<long> OnAcknowledged);
+    private sealed record Request(Action<Replica, Acknowledgement> Send, Action<long> OnAcknowledged, byte[]? Batch = null);
 
     private sealed class Producer(long id)
     {

@@ -13,14 +13,16 @@ show() { prompt "$@"; "$@"; }
 . eng/tour-shop.sh
 
 clean_up() {
-  trap - EXIT INT TERM
+  trap - EXIT
+  trap : HUP INT TERM PIPE # a closed terminal sends several signals, and nothing else would stop the daemons
+  set +e # after a hangup, the terminal takes no output
   printf '\nCleaning up.\n'
   remove_shop
-  for service in $(swarmctl service ls -q 2>/dev/null); do swarmctl service remove "$service" >/dev/null 2>&1 || true; done
-  until_true 20 no_tasks || true
-  for pid in "${daemons[@]}"; do kill "$pid" 2>/dev/null || true; done
-  for pid in "${daemons[@]}"; do wait "$pid" 2>/dev/null || true; done
-  for name in "${!daemons[@]}"; do swarmd stop-traffic -d "$state/$name" >/dev/null 2>&1 || true; done
+  for service in $(swarmctl service ls -q 2>/dev/null); do swarmctl service remove "$service" >/dev/null 2>&1; done
+  until_true 20 no_tasks
+  for pid in "${daemons[@]}"; do kill "$pid" 2>/dev/null; done
+  for pid in "${daemons[@]}"; do wait "$pid" 2>/dev/null; done
+  for name in "${!daemons[@]}"; do swarmd stop-traffic -d "$state/$name" >/dev/null 2>&1; done
   rm -rf "$state"
 }
 
@@ -50,7 +52,8 @@ start() {
     set -- "$@" --data-path-addr 127.0.0.1 --coordination "${ports[coordination]}" --router-http "${ports[http]}" --router-https "${ports[https]}"
   fi
   [[ $engine_socket != unix://* ]] || set -- "$@" --engine-addr "$engine_socket"
-  swarmd -d "$state/$name" --hostname "$name" --listen-control-api "$(socket_of "$name")" --listen-remote-api "127.0.0.1:${ports[$name]}" \
+  # In a session of its own, the daemon outlives a signal to this process group, so that clean_up can still stop its tasks.
+  setsid swarmd -d "$state/$name" --hostname "$name" --listen-control-api "$(socket_of "$name")" --listen-remote-api "127.0.0.1:${ports[$name]}" \
     --streams "${ports[$name-streams]}" --streams-peers "127.0.0.1:${ports[$name-peers]}" --console "${ports[$name-console]}" "$@" >>"$state/$name.log" 2>&1 &
   daemons[$name]=$!
 }
@@ -88,7 +91,7 @@ console_link() {
 }
 
 trap clean_up EXIT
-trap 'exit 130' INT TERM
+trap 'exit 130' HUP INT TERM
 no_shop=$(shop_obstacle)
 
 tell "Start a manager, and join two more with its token"

@@ -7,7 +7,7 @@ namespace Skep.Acceptance.Upgrades;
 
 /// <summary>
 /// Listens at the address of the alert receiver that eng/keep-release.sh stores. The address is fixed, so only one test class can use
-/// it, as its fixture. It cannot be bound anew for each test: a process that another test starts holds the closed socket until its exec.
+/// it, as its fixture. Binding it again for each test can fail: a child process of another test holds the closed socket until its exec.
 /// </summary>
 public sealed class StoredWebhook : IAsyncDisposable
 {

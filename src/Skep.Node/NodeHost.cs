@@ -134,7 +134,7 @@ public sealed partial class NodeHost(NodeOptions options, ILoggerFactory logs, T
         await using var manager = new ManagerLifecycle(node, () => ManagerHost.StartAsync(node, ct));
         await manager.StartAsync();
         await using MetricsServer? metrics = options.MetricsAddress is { } address
-            ? await MetricsServer.StartAsync(address, logs)
+            ? await MetricsServer.StartAsync(address, logs, time)
             : null;
         using IDisposable? otlp = options.OtlpEndpoint is { } endpoint ? OtlpExport.Start(endpoint, source.Current.NodeId, logs) : null;
         await using var agent = new AgentHost(node, () => manager.AddressFromHere, manager.RenewExpiredCertificate);

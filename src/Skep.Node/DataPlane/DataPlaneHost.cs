@@ -30,7 +30,7 @@ public sealed partial class DataPlaneHost(DataPlaneHostOptions options, ILoggerF
         await using DataPlaneServer server = await DataPlaneServer.StartAsync(options.Socket, service, logs);
         using Meter meter = DataPlaneMetrics.Of(engine, time);
         await using MetricsServer? metrics = options.MetricsAddress is { } address
-            ? await MetricsServer.StartAsync(address, logs)
+            ? await MetricsServer.StartAsync(address, logs, time)
             : null;
         string user = options.User is { } wanted ? Privileges.GiveUp(wanted) : Environment.UserName;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry.Metrics;
@@ -12,12 +13,23 @@ namespace Skep.Node.Metrics;
 /// <summary>Serves metrics to Prometheus at <c>/metrics</c>. It has no TLS and no login, so it listens on the loopback only.</summary>
 internal sealed class MetricsServer : IAsyncDisposable
 {
-    private readonly WebApplication _app;
+    private const string MetricsPath = "/metrics";
 
-    private MetricsServer(WebApplication app) => _app = app;
+    public static readonly TimeSpan CollectionInterval = TimeSpan.FromMinutes(1);
+
+    private readonly WebApplication _app;
+    private readonly PeriodicTimer _collections;
+    private readonly Task _collecting;
+
+    private MetricsServer(WebApplication app, TimeProvider time)
+    {
+        _app = app;
+        _collections = new PeriodicTimer(CollectionInterval, time);
+        _collecting = CollectPeriodicallyAsync();
+    }
 
     /// <exception cref="NodeStartException">The address is in use or not on the loopback.</exception>
-    public static async Task<MetricsServer> StartAsync(string address, ILoggerFactory logs)
+    public static async Task<MetricsServer> StartAsync(string address, ILoggerFactory logs, TimeProvider time)
     {
         IPEndPoint endpoint = ListenAddress.Parse(address, "--listen-metrics");
         if (!IPAddress.IsLoopback(endpoint.Address))
@@ -43,7 +55,7 @@ internal sealed class MetricsServer : IAsyncDisposable
             kestrel.Listen(endpoint);
         });
         WebApplication app = builder.Build();
-        app.MapPrometheusScrapingEndpoint("/metrics");
+        app.MapPrometheusScrapingEndpoint(MetricsPath);
         try
         {
             await app.StartAsync();
@@ -53,8 +65,24 @@ internal sealed class MetricsServer : IAsyncDisposable
             await app.DisposeAsync();
             throw new NodeStartException($"--listen-metrics {address}: {e.Message}", e);
         }
-        return new MetricsServer(app);
+        return new MetricsServer(app, time);
     }
 
-    public ValueTask DisposeAsync() => _app.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        _collections.Dispose();
+        await _collecting;
+        await _app.DisposeAsync();
+    }
+
+    // OpenTelemetry frees the metrics of a disposed meter only in a collection, and a manager disposes several meters whenever it stops
+    // leading. Prometheus may never scrape this node, and the exporter collects only for a request, so this makes one in memory.
+    private async Task CollectPeriodicallyAsync()
+    {
+        RequestDelegate scrape = new ApplicationBuilder(_app.Services).UseOpenTelemetryPrometheusScrapingEndpoint(MetricsPath).Build();
+        while (await _collections.WaitForNextTickAsync())
+        {
+            await scrape(new DefaultHttpContext { Request = { Method = HttpMethods.Get, Path = MetricsPath } });
+        }
+    }
 }

@@ -11,19 +11,21 @@ using Skep.Node.Addresses;
 namespace Skep.Node.Metrics;
 
 /// <summary>Serves metrics to Prometheus at <c>/metrics</c>. It has no TLS and no login, so it listens on the loopback only.</summary>
-internal sealed class MetricsServer : IAsyncDisposable
+internal sealed partial class MetricsServer : IAsyncDisposable
 {
     private const string MetricsPath = "/metrics";
 
     public static readonly TimeSpan CollectionInterval = TimeSpan.FromMinutes(1);
 
     private readonly WebApplication _app;
+    private readonly ILogger _logger;
     private readonly PeriodicTimer _collections;
     private readonly Task _collecting;
 
-    private MetricsServer(WebApplication app, TimeProvider time)
+    private MetricsServer(WebApplication app, ILogger logger, TimeProvider time)
     {
         _app = app;
+        _logger = logger;
         _collections = new PeriodicTimer(CollectionInterval, time);
         _collecting = CollectPeriodicallyAsync();
     }
@@ -65,7 +67,7 @@ internal sealed class MetricsServer : IAsyncDisposable
             await app.DisposeAsync();
             throw new NodeStartException($"--listen-metrics {address}: {e.Message}", e);
         }
-        return new MetricsServer(app, time);
+        return new MetricsServer(app, logs.CreateLogger<MetricsServer>(), time);
     }
 
     public async ValueTask DisposeAsync()
@@ -82,7 +84,17 @@ internal sealed class MetricsServer : IAsyncDisposable
         RequestDelegate scrape = new ApplicationBuilder(_app.Services).UseOpenTelemetryPrometheusScrapingEndpoint(MetricsPath).Build();
         while (await _collections.WaitForNextTickAsync())
         {
-            await scrape(new DefaultHttpContext { Request = { Method = HttpMethods.Get, Path = MetricsPath } });
+            var exchange = new DefaultHttpContext { Request = { Method = HttpMethods.Get, Path = MetricsPath } };
+            await scrape(exchange);
+
+            // The exporter catches its own exceptions, and reports them only in the status.
+            if (exchange.Response.StatusCode != StatusCodes.Status200OK)
+            {
+                LogCollectionFailed(_logger, exchange.Response.StatusCode);
+            }
         }
     }
+
+    [LoggerMessage(EventId = 2731, Level = LogLevel.Warning, Message = "Collecting metrics failed with HTTP status {Status}")]
+    private static partial void LogCollectionFailed(ILogger logger, int status);
 }

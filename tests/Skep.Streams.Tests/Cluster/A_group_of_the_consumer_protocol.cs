@@ -28,7 +28,9 @@ public sealed class A_group_of_the_consumer_protocol
         cluster.Heal();
         members.ForEach(static member => member.Process.Thaw());
         members.Add(Join(cluster, "last", assignor));
-        Settle(cluster, members, cluster.Managers.Metadata.Topics.Values.Sum(static topic => topic.Partitions.Length));
+
+        // A manager that thaws may still create a topic, so the number of partitions is not final yet.
+        Settle(cluster, members, () => cluster.Managers.Metadata.Topics.Values.Sum(static topic => topic.Partitions.Length));
         Assert.All(members, static member => Assert.Null(member.Running.Exception));
     });
 
@@ -157,9 +159,13 @@ public sealed class A_group_of_the_consumer_protocol
         members.Sum(static member => member.Owned.Count) == members.SelectMany(static member => member.Owned).Distinct().Count();
 
     private static void Settle(
-        SimulatedCluster cluster, List<AssignedConsumer> members, int partitions, Predicate<AssignedConsumer>? each = null)
+        SimulatedCluster cluster, List<AssignedConsumer> members, int partitions, Predicate<AssignedConsumer>? each = null) =>
+        Settle(cluster, members, () => partitions, each);
+
+    private static void Settle(
+        SimulatedCluster cluster, List<AssignedConsumer> members, Func<int> partitions, Predicate<AssignedConsumer>? each = null)
     {
-        bool IsSettled() => members.Sum(static m => m.Owned.Count) == partitions && members.TrueForAll(each ?? (static _ => true));
+        bool IsSettled() => members.Sum(static m => m.Owned.Count) == partitions() && members.TrueForAll(each ?? (static _ => true));
         cluster.Until("all partitions have an owner", () => IsSettled() || !HasOneOwnerEach(members), seconds: 40);
         Assert.True(HasOneOwnerEach(members), "a partition has two owners");
     }

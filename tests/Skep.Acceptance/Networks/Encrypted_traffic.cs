@@ -34,7 +34,7 @@ public sealed class Encrypted_traffic
             async () => !(await Task.WhenAll(web.Select(to => RespondsAsync(task, to.AddressOn("front"))))).Contains(false),
             c.Skep.LogsAsync)));
         Traffic Load() => new((web[0].Network, vip, EchoServer.Port), (c.Outside.Network, c[2].Address, Published));
-        Wiretap Tap() => new(c.Lan, web.Select(static task => task.Id), Published);
+        Wiretap Tap() => new(c.Lan, web.Select(static task => task.Id));
         await WorksAsync();
         await c.Outside.Network.ReachesAsync(c[2].Address, Published, web);
         await c.CreateNetworkAsync("secret", "--opt", "encrypted");
@@ -45,7 +45,7 @@ public sealed class Encrypted_traffic
         await using (Wiretap control = Tap())
         {
             await traffic.ContinuesAsync();
-            await Wait.Until("the wiretap reads plain text", () => control.Plain is ( > 0, > 0));
+            await Wait.Until("the wiretap reads plain text", () => control.Marked.Any(static packet => packet.IsOfTunnel));
 
             // A closed port stops the switch without harm.
             await c[3].Machine.RunAsync(
@@ -91,7 +91,7 @@ public sealed class Encrypted_traffic
                 async () => !(await c[2].Machine.RunAsync("wg show sk-wg public-key; wg show sk-wg peers")).Split('\n')
                     .Any(key => key.Length > 0 && keys.Contains(key, StringComparison.Ordinal)));
             await WorksAsync();
-            Assert.Equal((0, 0), tap.Plain);
+            Assert.DoesNotContain(tap.Plain, packet => !IsOfOutsideClient(c, packet) && !IsLateResponse(c, web[0], packet));
             Assert.True(tap.Encrypted > 0);
         }
 
@@ -103,6 +103,43 @@ public sealed class Encrypted_traffic
             await traffic.ContinuesAsync();
         }
         Assert.DoesNotMatch("sk-wg|skep_encryption|198\\.19\\.", await c[1].Machine.KernelStateAsync());
+    }
+
+    [Fact]
+    public async Task Sends_late_responses_in_plain_text_only_to_outside_clients_after_a_firewall_flush()
+    {
+        await using LanCluster c = await StartAsync(2);
+        await c.Skep.OkAsync(On);
+        await c.CreateNetworkAsync("front");
+        LanTask web = (await c.StartEchoAsync("web", 1, [c[1].Only, "--network", "front", .. Reachability.Publish(Published)]))[0];
+        LanTask near = (await c.StartEchoAsync("near", 1, c[2].Only, "--network", "front"))[0];
+        (NetworkStack From, IPEndPoint To)[] paths =
+        [
+            (near.Network, new(await c.VirtualIPAsync("web", "front"), EchoServer.Port)),
+            (near.Network, new(c[2].Address, Published)),
+            (c[2].Machine.Network, new(c[2].Address, Published)),
+            (c.Outside.Network, new(c[2].Address, Published)),
+        ];
+        foreach ((NetworkStack from, IPEndPoint to) in paths)
+        {
+            await from.ReachesAsync(to.Address, to.Port, web);
+        }
+
+        await c[1].Machine.RunAsync($"kill -STOP {web.ProcessId}");
+        foreach ((NetworkStack from, IPEndPoint to) in paths)
+        {
+            string queued = await ReceiveQueueAsync(web);
+            using Socket client = await from.ConnectAsync(to, SocketType.Dgram, default);
+            await client.SendAsync("?"u8.ToArray());
+            await c.UntilAsync("the request waits in the frozen task", async () => await ReceiveQueueAsync(web) != queued);
+        }
+        await c[1].Daemon.KillAsync();
+        await using var tap = new Wiretap(c.Lan, [web.Id]);
+        await c[1].Machine.RunAsync($"nft flush ruleset; kill -CONT {web.ProcessId}");
+
+        // The task responds in order, so the switch has seen the other responses before this one.
+        await Wait.Until("the response to the outside client leaves", () => tap.Plain.Any(packet => IsLateResponse(c, web, packet)));
+        Assert.DoesNotContain(tap.Plain, packet => !IsLateResponse(c, web, packet));
     }
 
     [Fact]
@@ -148,6 +185,19 @@ public sealed class Encrypted_traffic
         NeedWireGuard();
         return LanCluster.StartAsync(nodes, managers: managers);
     }
+
+    private static bool IsOfOutsideClient(LanCluster c, TappedPacket packet) =>
+        (packet.Source.Address.Equals(c.Outside.Address) && packet.Destination.Port == Published)
+        || (packet.Destination.Address.Equals(c.Outside.Address) && packet.Source.Port == Published);
+
+    // Without the firewall's mark, a task's response takes the default route to the client instead of the tunnel.
+    private static bool IsLateResponse(LanCluster c, LanTask task, TappedPacket packet) =>
+        packet.Source.Equals(new IPEndPoint(task.AddressOn("front"), EchoServer.Port))
+        && packet.Destination.Address.Equals(c.Outside.Address);
+
+    // The length of the queue of the echo server's UDP socket, which is its only one for IPv6.
+    private static async Task<string> ReceiveQueueAsync(LanTask task) =>
+        (await File.ReadAllLinesAsync($"/proc/{task.ProcessId}/net/udp6"))[1].Split(' ', StringSplitOptions.RemoveEmptyEntries)[4];
 
     private static async Task<bool> RespondsAsync(LanTask from, IPAddress to)
     {

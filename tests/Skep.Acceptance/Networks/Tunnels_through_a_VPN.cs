@@ -39,6 +39,6 @@ public sealed class Tunnels_through_a_VPN
         await c[1].Machine.RunAsync("ip link del wg0");
         await using Traffic lost = new((web[0].Network, web[1].AddressOn("front"), EchoServer.Port));
         await c.NamesProblemAsync(c[1], "tunnel", "the tunnel to node node-2 carries no traffic");
-        Assert.Equal((0, 0), tap.Plain);
+        Assert.Empty(tap.Plain);
     }
 }

@@ -82,12 +82,14 @@ def creates(run):
         for flags in range(-1, 9):
             run.say(f"create with flags {flags}", asked(c, CREATE, create(run.path(f"flags{flags}-"), b"d", flags=flags), show=Reader.string))
             run.say(f"create2 with flags {flags}", asked(c, CREATE2, create(run.path(f"flags2{flags}-"), b"d", flags=flags), show=lambda r: (r.string(), r.stat()[4:7])))
+        # Each server expires these at its own time, so they are not among the others, whose parent counts its children.
+        c.ask(CREATE, create(run.path("expiring")))
         for flags in (0, 1, 4, 5, 6):
             run.say(f"createContainer with flags {flags}", asked(c, CREATE_CONTAINER, create(run.path(f"container{flags}-"), b"d", flags=flags), show=created))
             for ttl in (0, 1, -1, 1000, 2**40 - 1, 2**40):
                 if ttl == -1 and flags in (0, 1, 4):
                     continue  # See deadly.
-                run.say(f"createTTL with flags {flags} and ttl {ttl}", asked(c, CREATE_TTL, create(run.path(f"ttl{flags}-{ttl}-"), b"d", flags=flags) + i64(ttl), show=created))
+                run.say(f"createTTL with flags {flags} and ttl {ttl}", asked(c, CREATE_TTL, create(run.path(f"expiring/ttl{flags}-{ttl}-"), b"d", flags=flags) + i64(ttl), show=created))
         run.say("create with null data", asked(c, CREATE, create(run.path("null"), None), show=Reader.string))
         run.say("get of null data", asked(c, GET, string(run.path("null")) + boolean(False), show=lambda r: (r.buffer(), r.stat()[8])))
         run.say("set to null", asked(c, SET, string(run.path("null")) + buffer(None) + i32(-1), show=lambda r: r.stat()[4]))

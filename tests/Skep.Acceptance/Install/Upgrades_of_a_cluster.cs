@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using Docker.Swarmkit.V1;
 using Skep.Api;
 
 namespace Skep.Acceptance.Install;
@@ -18,11 +19,13 @@ public sealed class Upgrades_of_a_cluster
         int[] daemons = [.. c.Daemons.Select(d => d.Pid)];
         string package = await PackAsync(c, "new", Programs.Swarmd, "a later build");
 
-        Said said = await UpgradeAsync(c, package);
+        Task<Said> upgrading = UpgradeAsync(c, package);
+        string? leader = await LeaderAtFirstStepAsync(c, upgrading);
+        Said said = await upgrading;
 
         Assert.Equal((0, ""), (said.Exit, said.Errors));
-        string[] lines = said.Output.TrimEnd().Split('\n');
-        Assert.Equal(["node-2", "node-3", "node-1"], lines[..3].Select(l => l.Split(' ')[0]));
+        string[] lines = said.Output.TrimEnd().Split('\n'), managers = ["node-1", "node-2", "node-3"];
+        Assert.Equal([.. managers.Where(name => name != leader), leader], lines[..3].Select(l => l.Split(' ')[0]));
         Assert.Equal(["node-4", "node-5"], lines[3..5].Select(l => l.Split(' ')[0]).Order());
         Assert.Equal("5 nodes were upgraded.", lines[5]);
         foreach (Daemon node in c.Daemons)
@@ -130,6 +133,24 @@ public sealed class Upgrades_of_a_cluster
         ["cluster", "upgrade", package],
         environment: new Dictionary<string, string> { ["SWARM_SOCKET"] = c.Socket, ["NO_COLOR"] = "1" },
         timeout: Timeout);
+
+    // Copying and uploading the package can stall the shared disk for long enough to cause an election.
+    private static async Task<string?> LeaderAtFirstStepAsync(SkepCluster c, Task upgrading)
+    {
+        string? leader = null;
+        await Wait.Until(
+            "the first manager is asked to upgrade",
+            async () =>
+            {
+                IReadOnlyList<Node> nodes = await c.NodesAsync();
+                leader = nodes.Single(static node => node.ManagerStatus?.Leader == true).Description.Hostname;
+                return upgrading.IsCompleted
+                    || nodes.Any(static node => node.Spec.Annotations?.Labels.ContainsKey(PackageLabels.Wanted) == true);
+            },
+            c.LogsAsync,
+            Timeout);
+        return leader;
+    }
 
     private static async Task<string> LastWordsAsync(string program)
     {

@@ -91,7 +91,7 @@ public sealed class Encrypted_traffic
                 async () => !(await c[2].Machine.RunAsync("wg show sk-wg public-key; wg show sk-wg peers")).Split('\n')
                     .Any(key => key.Length > 0 && keys.Contains(key, StringComparison.Ordinal)));
             await WorksAsync();
-            Assert.DoesNotContain(tap.Plain, packet => !IsOfOutsideClient(c, packet) && !IsLateResponse(c, web[0], packet));
+            Assert.DoesNotContain(tap.Plain, packet => !IsOfOutsideClient(c, packet));
             Assert.True(tap.Encrypted > 0);
         }
 

@@ -4,7 +4,7 @@ using Skep.Acceptance.Networks;
 namespace Skep.Acceptance.Examples;
 
 /// <summary>The latest release's own shop, deployed with its own swarmctl on three of its managers.</summary>
-/// <remarks>It runs alone, because an election that other tests cause would fail the command that is under way.</remarks>
+/// <remarks>It runs alone, because an election that other tests cause would fail the command in flight.</remarks>
 [Soak]
 [Collection(nameof(Alone))]
 public sealed class The_shop_of_the_latest_release(ITestOutputHelper output)

@@ -20,7 +20,7 @@ public sealed class The_removal_of_a_volume(EngineFixture fixture)
 
         Task removal = node.Executor.Volumes!.RemoveAsync(_volume, Within());
         await task.ShutdownAsync(Within());
-        await task.RemoveAsync(Within());
+        await Poll.UntilAsync("the task is removed", () => TryRemoveAsync(task));
         await removal;
 
         Assert.Equal(404, await engine.SendAsync(HttpMethod.Get, $"/volumes/{_volume}"));
@@ -38,6 +38,20 @@ public sealed class The_removal_of_a_volume(EngineFixture fixture)
             () => node.Executor.Volumes!.RemoveAsync(_volume, Within(TimeSpan.FromSeconds(20))));
 
         Assert.Contains("volume is in use", refusal.Message, StringComparison.Ordinal);
+    }
+
+    // Both removals delete the ended container. The engine refuses the second one meanwhile, and the agent repeats it.
+    private static async Task<bool> TryRemoveAsync(IController task)
+    {
+        try
+        {
+            await task.RemoveAsync(Within());
+            return true;
+        }
+        catch (TaskTemporaryException e) when (e.Message.Contains("is already in progress", StringComparison.Ordinal))
+        {
+            return false;
+        }
     }
 
     private async Task<IController> StartUserAsync(DockerRun node)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Skep.Networking.Model;
 
 namespace Skep.Networking.Dns;
 
@@ -58,14 +59,8 @@ public sealed class DnsSockets : IDisposable
     /// <summary>Attaches a classic BPF program that returns the index of a datagram's socket, in the order of binding.</summary>
     public void Isolate(IReadOnlyCollection<uint> sources)
     {
-        const ushort LoadWord = 0x20, JumpIfEqual = 0x15, Return = 0x06;
-        const uint SourceAddress = unchecked((uint)-0x100000) + 12; // SKF_NET_OFF, and the offset in the IPv4 header
         Instruction[] program =
-        [
-            new(LoadWord, 0, 0, SourceAddress),
-            .. sources.SelectMany(static source => new Instruction[] { new(JumpIfEqual, 0, 1, source), new(Return, 0, 0, 1) }),
-            new(Return, 0, 0, 0),
-        ];
+            [Bpf.Load(Bpf.SourceOfIPv4), .. sources.SelectMany(static source => Bpf.IfEqual(source, Bpf.Return(1))), Bpf.Return(0)];
         using var pinned = new PinnedGCHandle<Instruction[]>(program);
         var header = new ProgramHeader((ushort)program.Length, Marshal.UnsafeAddrOfPinnedArrayElement(program, 0));
         Udp.SetRawSocketOption(SocketLevel, AttachReusePortFilter, MemoryMarshal.AsBytes(new ReadOnlySpan<ProgramHeader>(in header)));
@@ -103,9 +98,6 @@ public sealed class DnsSockets : IDisposable
 
         udp.Bind(Tcp.LocalEndPoint!);
     }
-
-    // struct sock_filter
-    private readonly record struct Instruction(ushort Code, byte SkipIfTrue, byte SkipIfFalse, uint Operand);
 
     // struct sock_fprog
     private readonly record struct ProgramHeader(ushort Length, nint Instructions);

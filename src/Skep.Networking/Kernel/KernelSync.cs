@@ -8,6 +8,7 @@ internal sealed class KernelSync(string nodeId)
 {
     private FirewallSync _firewall = new();
     private LinkSync _links = new();
+    private UplinkGuard _uplinks = new();
 
     // Null until it is known whether an earlier run has left its state.
     private bool? _isInstalled;
@@ -19,13 +20,14 @@ internal sealed class KernelSync(string nodeId)
     public bool IsReady(string tunnel) => _firewall.IsApplied && _links.IsReady(tunnel);
 
     /// <summary>Forgets what was applied, so that the next call compares and writes everything.</summary>
-    public void Reset() => (_firewall, _links) = (new(), new());
+    public void Reset() => (_firewall, _links, _uplinks) = (new(), new(), new());
 
     /// <summary>Removes all links, routes and rules, whichever daemon installed them.</summary>
     /// <exception cref="IOException">A request or command failed.</exception>
     public static async Task RemoveAllAsync()
     {
         // The firewall guards the tunnels, so it goes last.
+        UplinkGuard.RemoveAll();
         LinkSync.Remove();
         await FirewallSync.RemoveAsync();
         Conntrack.Where(udp: true, static flow => (flow.Mark & Marks.AnyMask) == Marks.Allowed).ForEach(Conntrack.Delete);
@@ -57,7 +59,12 @@ internal sealed class KernelSync(string nodeId)
         {
             _links.Apply(wanted, changes, checkLinks, verify, report);
         }
+        _uplinks.RemoveUnwanted(wanted, changes, report);
         bool wasRewritten = await _firewall.ApplyAsync(wanted, changes, verify, report);
+        if (_firewall.IsApplied)
+        {
+            _uplinks.Install(wanted, changes, rewrite: verify || wasRewritten, report);
+        }
         if (!isGuarded)
         {
             _links = new();

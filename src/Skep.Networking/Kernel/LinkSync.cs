@@ -64,13 +64,13 @@ internal sealed class LinkSync
         }
         foreach (Link bridge in Links.List().Values.Where(IsBridge))
         {
-            BridgeGuard.Remove(bridge);
+            LinkFilters.Remove(bridge, FilterHook.Egress);
         }
     }
 
     private static bool IsBridge(Link link) => link.Name.StartsWith(Reserved.BridgePrefix, StringComparison.Ordinal);
 
-    private static bool IsTunnel(Link link) => link.Kind == "vxlan" && link.Name.StartsWith(Reserved.LinkPrefix, StringComparison.Ordinal);
+    private static bool IsTunnel(Link link) => link.Kind == "vxlan" && Reserved.IsOwnLink(link.Name);
 
     private static bool Matches(Link link, Tunnel tunnel) =>
         link.Vni == tunnel.Vni && (tunnel.Mac?.Equals(link.Mac) ?? true) && link.Local.Port == tunnel.Local.Port

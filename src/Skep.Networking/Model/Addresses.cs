@@ -33,6 +33,9 @@ public static class Addresses
     /// <summary>Formats a MAC address as <c>02:42:0a:00:01:03</c>.</summary>
     public static string Text(this PhysicalAddress mac) => string.Join(':', mac.GetAddressBytes().Select(static b => $"{b:x2}"));
 
+    /// <summary>The subnet that has only this address.</summary>
+    internal static IPNetwork AsSubnet(this IPAddress address) => new(address, address.IsIPv6() ? 128 : 32);
+
     /// <summary>The MAC address of a node's transit link.</summary>
     internal static PhysicalAddress TransitMacOf(string nodeId)
     {

@@ -49,6 +49,8 @@ public static class Reserved
 
     public static IPEndPoint BuiltIn => new(Self4, BuiltInPort);
 
+    internal static bool IsOwnLink(string name) => name.StartsWith(LinkPrefix, StringComparison.Ordinal);
+
     /// <summary>Replaces a source address that the other node may have, too. No node has this one.</summary>
     internal static IPAddress Anonymous(bool ipv6) => TransitAddress(2, ipv6);
 

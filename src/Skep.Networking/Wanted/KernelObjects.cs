@@ -89,3 +89,20 @@ internal sealed record PortBackend(PortKey Port, IPEndPoint Target) : FlowTarget
 
 /// <summary>A published port that the kernel translates.</summary>
 internal sealed record CapturedPort(PortKey Port, bool IPv6) : FlowTarget;
+
+/// <summary>A part of the <see cref="UplinkPlan"/> that the <see cref="UplinkFilters"/> need.</summary>
+internal abstract record Guarded : KernelObject;
+
+/// <summary>A link that has the filters.</summary>
+internal sealed record GuardedLink(string Name) : Guarded;
+
+/// <summary>The port of this node's tunnels, which peers reach only through WireGuard.</summary>
+internal sealed record GuardedTunnelPort(int Port) : Guarded;
+
+/// <summary>The addresses of containers that respond on published ports.</summary>
+internal sealed record GuardedSubnet(IPNetwork Subnet) : Guarded;
+
+/// <summary>An address of the machine, whose packets are dropped only if they come from a <see cref="GuardedPort"/>.</summary>
+internal sealed record GuardedHost(IPAddress Address) : Guarded;
+
+internal sealed record GuardedPort(PortKey Port) : Guarded;

@@ -29,6 +29,7 @@ internal static class Ruleset
     public static IReadOnlyList<(string Name, string Declaration)> Sets { get; } =
     [
         Set("uplink", "ifname"),
+        Set("guarded_links", "ifname"),
         Set("vpn_tunnel_ports", "inet_service"),
         Set("own_tunnel_port", "inet_service"),
         Set("tunnel_ports", "inet_service"),
@@ -50,6 +51,7 @@ internal static class Ruleset
             Set($"edge{f}", f.Type),
             Set($"hairpin{f}", $"{f.Type} . {f.Type}"),
             Set($"multihomed{f}", $"ifname . {f.Type}"),
+            Set($"guarded_listeners{f}", $"{f.Type} . inet_service"),
             Map($"vips{f}", $"type ifname . {f.Type} : verdict"),
             Map($"backends{f}", $"type {f.Type} . mark : {f.Type}"),
         ]),
@@ -288,6 +290,7 @@ internal static class Ruleset
         [
             // Without the VPN's link, the default route would carry the tunnels in plain text.
             $"udp dport @vpn_tunnel_ports oifname != @uplink oifname != {OwnLinks} fib saddr type local drop",
+            "oifname @guarded_links jump no_plain_text",
             $"oifname {Transit} tcp flags & syn == syn tcp option maxseg size set rt mtu",
             $"oifname {Bridges} tcp flags & syn == syn jump {ClampChain}",
 
@@ -295,8 +298,23 @@ internal static class Ruleset
             $"oifname {OwnLinks} meta mark set {Marks.Allowed}",
         ]),
 
-        // BridgeGuard needs the mark, which another firewall may have changed since.
-        ("into_bridges", "type filter hook postrouting priority 1000", [$"oifname {Bridges} meta mark set {Marks.Allowed}"]),
+        // Packets that belong into a tunnel, and have lost their routing rule, their link or their conntrack entry.
+        ("no_plain_text", null,
+        [
+            $"ct direction reply {IsViaPeer} drop",
+            $"{IsOurs} ip daddr {Reserved.Transit4} drop",
+            $"{IsOurs} ip6 daddr {Reserved.Transit6} drop",
+            $"ip saddr {Reserved.Self4} ct direction original drop",
+            $"ip6 saddr {Reserved.Self6} ct direction original drop",
+            .. IPFamily.Both.Select(static f => $"ct state new tcp flags & ack == ack {f.Ip} saddr . tcp sport @guarded_listeners{f} drop"),
+        ]),
+
+        // BridgeGuard and UplinkGuard need a mark, which another firewall may have changed since.
+        ("mark_for_filters", "type filter hook postrouting priority 1000",
+        [
+            $"oifname {Bridges} meta mark set {Marks.Allowed}",
+            $"oifname @guarded_links meta mark 0 ct state != invalid meta mark set {Marks.Allowed}",
+        ]),
     ];
 
     private static string PickSlot(int count) => $"meta mark set numgen random mod {count} offset {Marks.FirstSlot}";

@@ -16,11 +16,8 @@ internal static class TransitPlan
         yield return new Element("own_tunnel_port", $"{path.Port}");
         yield return new Element("tunnel_ports", $"{path.Port}");
         yield return Ruleset.ClampMss(path.Mtu);
-        yield return Ruleset.ReplySource(view.Host.Addresses
-            .Where(static a => !IPAddress.IsLoopback(a.Address) && !a.Address.IsIPv6LinkLocal)
-            .Where(static a => !a.Link.StartsWith(Reserved.LinkPrefix, StringComparison.Ordinal))
-            .DistinctBy(static a => (a.Link, a.Address.AddressFamily)));
-        foreach (string bridge in view.Host.Addresses.Select(static a => a.Link).Where(IsEngineBridge).Concat(["docker0", "podman0"]))
+        yield return Ruleset.ReplySource(view.Host.RoutableAddresses.DistinctBy(static a => (a.Link, a.Address.AddressFamily)));
+        foreach (string bridge in view.Host.EngineBridges)
         {
             yield return new Element("engine_bridges", Ruleset.Quoted(bridge));
         }
@@ -87,11 +84,6 @@ internal static class TransitPlan
         encryption is EncryptionPhase.Off or EncryptionPhase.Require
             ? [peer.Endpoint.Address]
             : Addresses.Parse([.. peer.Entry.Addresses, peer.Entry.TunnelAddress, peer.Entry.Wireguard?.Address ?? ""]);
-
-    // Docker names a network's bridge after the first 12 digits of its ID, and Podman numbers them.
-    private static bool IsEngineBridge(string link) =>
-        link is "docker_gwbridge" || (link is ['b', 'r', '-', .. { Length: 12 } id] && id.All(char.IsAsciiHexDigitLower))
-        || link.AsSpan().TrimEnd("0123456789") is "podman" or "cni-podman";
 
     private static IPFamily[] FamiliesOf(NodeView view) => view.HasTransit6 ? IPFamily.Both : [new(false)];
 }

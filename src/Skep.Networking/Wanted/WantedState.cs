@@ -136,13 +136,13 @@ internal sealed class WantedState(string nodeId)
 
     private IEnumerable<KernelObject> Plan(Part part, DataPath path, Slots slots) => part.Kind switch
     {
-        Kind.Host => TransitPlan.OfHost(View, path),
+        Kind.Host => TransitPlan.OfHost(View, path).Concat(UplinkPlan.OfHost(View, path)),
         Kind.Node => TransitPlan.OfNode(View, part.Id),
         Kind.LocalTask => OverlayPlan.OfLocalTask(View, path, part.Id),
         Kind.Task => OverlayPlan.OfTask(View, part.Id),
         Kind.Service => OverlayPlan.OfService(View, (part.Network, part.Id), slots),
         Kind.Routes => RoutePlan.OfLocalTasks(View),
-        _ => new PortPlan(View, part.Port).Objects(slots),
+        _ => new PortPlan(View, part.Port).Objects(slots).Concat(UplinkPlan.OfPort(View, part.Port)),
     };
 
     private void Invalidate(EndpointEntry entry)

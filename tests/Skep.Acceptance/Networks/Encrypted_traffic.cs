@@ -6,13 +6,14 @@ namespace Skep.Acceptance.Networks;
 
 public sealed class Encrypted_traffic
 {
+    internal const string Encrypted = "Traffic between nodes: encrypted by WireGuard";
+
     private const int Published = 8080;
-    private const string Encrypted = "Traffic between nodes: encrypted by WireGuard";
 
     // The bracket keeps the pattern from matching the shell that has it in its arguments.
     private const string OfWireGuardGo = "--ns $$ --nslist net -f '[w]ireguard-go sk-wg'";
 
-    private static readonly string[] On = ["cluster", "update", "default", "--encrypt-traffic"];
+    internal static readonly string[] On = ["cluster", "update", "default", "--encrypt-traffic"];
     private static readonly string[] Off = ["cluster", "update", "default", "--encrypt-traffic=false"];
 
     internal static void NeedWireGuard()
@@ -41,6 +42,8 @@ public sealed class Encrypted_traffic
         await c.CreateEchoAsync("vault", "--network", "secret", "--detach");
         await c.UntilPrintsAsync("--encrypt-traffic", "service", "why", "vault");
 
+        // Otherwise the switch adds it, during which the kernel can drop a datagram. Encryption_without_its_rules has that case.
+        await Task.WhenAll(c.Nodes.Select(static node => node.Machine.RunAsync("tc qdisc add dev eth0 clsact")));
         await using (Traffic traffic = Load())
         await using (Wiretap control = Tap())
         {
@@ -103,43 +106,7 @@ public sealed class Encrypted_traffic
             await traffic.ContinuesAsync();
         }
         Assert.DoesNotMatch("sk-wg|skep_encryption|198\\.19\\.", await c[1].Machine.KernelStateAsync());
-    }
-
-    [Fact]
-    public async Task Sends_late_responses_in_plain_text_only_to_outside_clients_after_a_firewall_flush()
-    {
-        await using LanCluster c = await StartAsync(2);
-        await c.Skep.OkAsync(On);
-        await c.CreateNetworkAsync("front");
-        LanTask web = (await c.StartEchoAsync("web", 1, [c[1].Only, "--network", "front", .. Reachability.Publish(Published)]))[0];
-        LanTask near = (await c.StartEchoAsync("near", 1, c[2].Only, "--network", "front"))[0];
-        (NetworkStack From, IPEndPoint To)[] paths =
-        [
-            (near.Network, new(await c.VirtualIPAsync("web", "front"), EchoServer.Port)),
-            (near.Network, new(c[2].Address, Published)),
-            (c[2].Machine.Network, new(c[2].Address, Published)),
-            (c.Outside.Network, new(c[2].Address, Published)),
-        ];
-        foreach ((NetworkStack from, IPEndPoint to) in paths)
-        {
-            await from.ReachesAsync(to.Address, to.Port, web);
-        }
-
-        await c[1].Machine.RunAsync($"kill -STOP {web.ProcessId}");
-        foreach ((NetworkStack from, IPEndPoint to) in paths)
-        {
-            string queued = await ReceiveQueueAsync(web);
-            using Socket client = await from.ConnectAsync(to, SocketType.Dgram, default);
-            await client.SendAsync("?"u8.ToArray());
-            await c.UntilAsync("the request waits in the frozen task", async () => await ReceiveQueueAsync(web) != queued);
-        }
-        await c[1].Daemon.KillAsync();
-        await using var tap = new Wiretap(c.Lan, [web.Id]);
-        await c[1].Machine.RunAsync($"nft flush ruleset; kill -CONT {web.ProcessId}");
-
-        // The task responds in order, so the switch has seen the other responses before this one.
-        await Wait.Until("the response to the outside client leaves", () => tap.Plain.Any(packet => IsLateResponse(c, web, packet)));
-        Assert.DoesNotContain(tap.Plain, packet => !IsLateResponse(c, web, packet));
+        Assert.Empty(await c[1].Machine.RunAsync("tc filter show dev eth0 ingress; tc filter show dev eth0 egress"));
     }
 
     [Fact]
@@ -180,7 +147,7 @@ public sealed class Encrypted_traffic
         Assert.False(await RespondsAsync(far, near.AddressOn("front")));
     }
 
-    private static Task<LanCluster> StartAsync(int nodes, int managers = 1)
+    internal static Task<LanCluster> StartAsync(int nodes, int managers = 1)
     {
         NeedWireGuard();
         return LanCluster.StartAsync(nodes, managers: managers);
@@ -189,15 +156,6 @@ public sealed class Encrypted_traffic
     private static bool IsOfOutsideClient(LanCluster c, TappedPacket packet) =>
         (packet.Source.Address.Equals(c.Outside.Address) && packet.Destination.Port == Published)
         || (packet.Destination.Address.Equals(c.Outside.Address) && packet.Source.Port == Published);
-
-    // Without the firewall's mark, a task's response takes the default route to the client instead of the tunnel.
-    private static bool IsLateResponse(LanCluster c, LanTask task, TappedPacket packet) =>
-        packet.Source.Equals(new IPEndPoint(task.AddressOn("front"), EchoServer.Port))
-        && packet.Destination.Address.Equals(c.Outside.Address);
-
-    // The length of the queue of the echo server's UDP socket, which is its only one for IPv6.
-    private static async Task<string> ReceiveQueueAsync(LanTask task) =>
-        (await File.ReadAllLinesAsync($"/proc/{task.ProcessId}/net/udp6"))[1].Split(' ', StringSplitOptions.RemoveEmptyEntries)[4];
 
     private static async Task<bool> RespondsAsync(LanTask from, IPAddress to)
     {

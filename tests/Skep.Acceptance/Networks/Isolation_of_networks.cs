@@ -8,7 +8,7 @@ namespace Skep.Acceptance.Networks;
 [Collection(SharedLan.Name)]
 public sealed class Isolation_of_networks(SharedLan.Fixture shared)
 {
-    private const int Port = EchoServer.Port, SinkPort = 9000;
+    private const int Port = EchoServer.Port;
 
     [Fact]
     public async Task Limits_names_to_the_networks_of_the_task_that_asks()
@@ -51,7 +51,7 @@ public sealed class Isolation_of_networks(SharedLan.Fixture shared)
             await c.Outside.RunAsync(
                 $"ip route add {address} via {(address.GetAddressBytes().Length == 4 ? c[2].Address : c[2].Machine.Address6)}");
         }
-        using var sink = new Sink(store.Network);
+        using var sink = new DatagramSink(store.Network);
 
         (string Name, NetworkStack Network)[] strangers =
         [
@@ -62,14 +62,15 @@ public sealed class Isolation_of_networks(SharedLan.Fixture shared)
         ];
         foreach ((string name, NetworkStack network) in strangers)
         {
-            Array.ForEach(addresses, address => TrySend(network, new(address, SinkPort), Encoding.ASCII.GetBytes($"{name} to {address}")));
+            Array.ForEach(
+                addresses, address => TrySend(network, new(address, DatagramSink.Port), Encoding.ASCII.GetBytes($"{name} to {address}")));
         }
         Task<Said> process = c.Skep.CtlAsync("exec", "on-host", "/bin/busybox", "nc", "-w", "1", $"{addresses[0]}", $"{Port}");
         await Task.WhenAll(from stranger in strangers from address in addresses select stranger.Network.CannotReachAsync(address, Port));
 
         Said connected = await process;
         Assert.Matches("^nc: (timed out|can't connect)", connected.Errors + connected.Output);
-        TrySend(api[1].Network, new(addresses[0], SinkPort), "member"u8.ToArray());
+        TrySend(api[1].Network, new(addresses[0], DatagramSink.Port), "member"u8.ToArray());
         Assert.Equal("member", await sink.FirstAsync());
         await c.Outside.RunAsync(string.Join('\n', addresses.Select(static address => $"ip route del {address}")));
         await c.RemoveAsync("on-host", "on-docker0", "host-network");
@@ -79,16 +80,16 @@ public sealed class Isolation_of_networks(SharedLan.Fixture shared)
     public async Task Keeps_an_internal_network_from_the_outside_and_from_published_ports()
     {
         (LanCluster c, LanTask[] web, LanTask[] api, _, LanTask[] vault) = await shared.ServicesAsync();
-        using var sink = new Sink(c.Outside.Network);
+        using var sink = new DatagramSink(c.Outside.Network);
         await web[1].Network.ReachesAsync(c[2].Address, SharedServices.ApiPort, api);
 
         // Even with a default route, which a container with NET_ADMIN can add.
         string gateway = vault[0].Task.Networks.Single(static a => a.Network.Spec.Internal).Network.Ipam.Configs[0].Gateway;
         _ = (await vault[0].RunAsync($"busybox ip route replace default via {gateway}")).Ok;
-        TrySend(vault[0].Network, new(c.Outside.Address, SinkPort), "internal"u8.ToArray());
+        TrySend(vault[0].Network, new(c.Outside.Address, DatagramSink.Port), "internal"u8.ToArray());
         await Task.WhenAll(c.Nodes.Select(node => vault[0].Network.CannotReachAsync(node.Address, SharedServices.ApiPort)));
 
-        TrySend(web[1].Network, new(c.Outside.Address, SinkPort), "not internal"u8.ToArray());
+        TrySend(web[1].Network, new(c.Outside.Address, DatagramSink.Port), "not internal"u8.ToArray());
         Assert.Equal("not internal", await sink.FirstAsync());
     }
 
@@ -98,8 +99,8 @@ public sealed class Isolation_of_networks(SharedLan.Fixture shared)
         (LanCluster c, LanTask[] web, LanTask[] api, LanTask store, _) = await shared.ServicesAsync();
         LanTask plain = (await c.StartEchoAsync("no-network", 1, c[3].Only))[0];
         await api[1].Network.ReachesAsync(store.AddressOn("back"), Port, store);
-        using var sink = new Sink(store.Network);
-        byte[] Packet(string text) => VxlanPacket.Of("back", api[1], store, SinkPort, Encoding.ASCII.GetBytes(text));
+        using var sink = new DatagramSink(store.Network);
+        byte[] Packet(string text) => VxlanPacket.Of("back", api[1], store, DatagramSink.Port, Encoding.ASCII.GetBytes(text));
         var gateway = IPAddress.Parse(web[1].Task.Networks.Single().Network.Ipam.Configs[0].Gateway);
 
         // Process tasks and containers in the host's network have the hosts' sockets.
@@ -137,29 +138,6 @@ public sealed class Isolation_of_networks(SharedLan.Fixture shared)
         catch (SocketException)
         {
             // The sender has no route, or its firewall rejects the datagram.
-        }
-    }
-
-    /// <summary>Receives datagrams, to detect packets that arrive even though no response returns.</summary>
-    private sealed class Sink(NetworkStack network) : IDisposable
-    {
-        private readonly Socket _socket = Bind(network);
-
-        public async Task<string> FirstAsync()
-        {
-            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-            byte[] buffer = new byte[256];
-            return Encoding.ASCII.GetString(buffer, 0, await _socket.ReceiveAsync(buffer, timeout.Token));
-        }
-
-        public void Dispose() => _socket.Dispose();
-
-        private static Socket Bind(NetworkStack network)
-        {
-            Socket socket = network.Open(IPAddress.IPv6Any, SocketType.Dgram);
-            socket.DualMode = true;
-            socket.Bind(new IPEndPoint(IPAddress.IPv6Any, SinkPort));
-            return socket;
         }
     }
 }

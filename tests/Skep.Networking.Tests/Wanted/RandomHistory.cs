@@ -17,7 +17,7 @@ internal sealed class RandomHistory(int seed)
     public WantedState FromScratch()
     {
         WantedState fresh = Sample.State([.. _entries.Values]);
-        fresh.SetDataPath(State.View.Path);
+        fresh.SetDataPath(State.View.Path, State.View.Encryption);
         fresh.SetHost(State.View.Host);
         Array.ForEach([.. State.View.Conflicts], port => fresh.SetConflict(port, true));
         return fresh.With([.. State.View.LocalTasks.Values]);
@@ -70,7 +70,8 @@ internal sealed class RandomHistory(int seed)
                 Set(Sample.RouteTask(task, Next(2), 80, 80 + (uint)Next(2)));
                 break;
             default:
-                State.SetDataPath(Sample.Path with { UplinkMtu = 1400 + (100 * Next(2)) });
+                EncryptionPhase encryption = Next(3) == 0 ? EncryptionPhase.Require : EncryptionPhase.Off;
+                State.SetDataPath(Sample.Path with { UplinkMtu = 1400 + (100 * Next(2)) }, encryption);
                 break;
         }
     }

@@ -1,0 +1,170 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Skep.TestEngine;
+
+namespace Skep.Acceptance.Networks;
+
+/// <summary>The tasks are on node-1, and clients reach them through node-2. So node-1 must send nothing of theirs in plain text.</summary>
+[Needs("conntrack")]
+public sealed class Encryption_without_its_rules
+{
+    private const int OfOverlay = 8080, OfDefaultBridge = 8081, OfProcess = 8082, OfBoundProcess = 8083, ToTarget = 1000;
+    private const string Secret = "a-secret-of-the-client", Flush = "nft flush ruleset";
+    private const string RemoveFilters = "tc qdisc del dev eth0 clsact";
+
+    // Over UDP, it has fragments.
+    private static readonly byte[] Request = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(Secret, 100)));
+
+    [Fact]
+    public async Task Drops_responses_that_would_take_the_default_route()
+    {
+        await using LanCluster c = await Encrypted_traffic.StartAsync(2);
+        await c.Skep.OkAsync(Encrypted_traffic.On);
+        Server[] servers = await StartServersAsync(c);
+        string[] faults =
+        [
+            Flush,
+            "nft 'delete table inet skep; add table inet other; add chain inet other in { type nat hook prerouting priority 0; }'",
+            "ip -4 rule del priority 90; ip -6 rule del priority 90",
+            "ip link del sk-transit",
+        ];
+
+        // Without the filters, the wiretap reads each server's responses. The faults after it also show that the node restores them.
+        TappedPacket[] unfiltered = await LeaksAfterAsync(c, servers, $"{RemoveFilters}; {Flush}", Reachability.Protocols);
+        foreach (ProtocolType protocol in (ProtocolType[])[ProtocolType.Tcp, ProtocolType.Udp])
+        {
+            IEnumerable<TappedPacket> responses =
+                unfiltered.Where(p => p.Protocol == protocol && servers.Any(s => s.Target == p.Source.Port));
+            Assert.Equal(servers.Length, responses.DistinctBy(static packet => packet.Source).Count());
+        }
+
+        foreach (string fault in faults)
+        {
+            TappedPacket[] leaks = await LeaksAfterAsync(c, servers, fault, Reachability.Protocols);
+            Assert.True(leaks.Length == 0, $"after {fault}: {string.Join(", ", leaks.AsEnumerable())}");
+        }
+
+        // A datagram without a conntrack entry is no response: tasks may send them to any address.
+        Assert.Empty(await LeaksAfterAsync(c, servers, "conntrack --flush 2>&1", SocketType.Stream));
+    }
+
+    [Fact]
+    public async Task Keeps_the_port_of_the_tunnels_closed_and_names_a_link_that_cannot_have_the_filters()
+    {
+        await using LanCluster c = await Encrypted_traffic.StartAsync(2);
+        await c.CreateNetworkAsync("front");
+        LanTask[] web = await c.StartEchoAsync("web", 2, "--replicas-max-per-node=1", "--network", "front");
+        await web[1].Network.ReachesAsync(web[0].AddressOn("front"), EchoServer.Port, web[0]);
+        await c[1].Machine.RunAsync("tc qdisc add dev eth0 ingress");
+
+        var load = new ConstantLoad(web[1].Network, web[0].AddressOn("front"), EchoServer.Port, SocketType.Stream);
+        await using (load)
+        {
+            Task<Said> switching = c.Skep.CtlAsync(Encrypted_traffic.On);
+            await c.NamesProblemAsync(c[1], "kernel", "filters against plain text on eth0: .*`tc qdisc del dev eth0 ingress`");
+            await c[1].Machine.RunAsync("tc qdisc del dev eth0 ingress");
+            await c.UntilPrintsAsync(Encrypted_traffic.Encrypted, "cluster", "status");
+            await c.HasNoProblemAsync(c[1]);
+            await switching;
+        }
+        Assert.Empty(load.Failures);
+
+        using var sink = new DatagramSink(web[0].Network);
+        using Socket stranger = await c.Outside.Network.ConnectAsync(new(c[1].Address, VxlanPacket.Port), SocketType.Dgram, default);
+        void Inject(string text) =>
+            stranger.Send(VxlanPacket.Of("front", web[1], web[0], DatagramSink.Port, Encoding.ASCII.GetBytes(text)));
+        await c[1].Daemon.KillAsync();
+        await c[1].Machine.RunAsync(Flush);
+        Inject("with the filters");
+        await c[1].Machine.RunAsync(RemoveFilters);
+        Inject("without the filters");
+
+        Assert.Equal("without the filters", await sink.FirstAsync());
+    }
+
+    private static async Task<Server[]> StartServersAsync(LanCluster c)
+    {
+        await c.CreateNetworkAsync("front", "--ipv6");
+        Server[] servers = await Task.WhenAll(
+            StartContainerAsync(c, OfOverlay, "--network", "front"),
+            StartProcessAsync(c, OfProcess, IPAddress.IPv6Any),
+            StartContainerAsync(c, OfDefaultBridge),
+            StartProcessAsync(c, OfBoundProcess, c[1].Address));
+        return [.. servers, servers[0] with { Entry = new(c[2].Machine.Address6, OfOverlay), Client = c.Outside.Address6 }];
+    }
+
+    private static async Task<Server> StartContainerAsync(LanCluster c, int port, params string[] flags)
+    {
+        LanTask task = (await c.StartEchoAsync($"echo-{port}", 1, [c[1].Only, .. Reachability.Publish(port), .. flags]))[0];
+        return new(task.Id, task.ProcessId, EchoServer.Port, new(c[2].Address, port), c.Outside.Address);
+    }
+
+    private static async Task<Server> StartProcessAsync(LanCluster c, int port, IPAddress listenAddress)
+    {
+        int target = port + ToTarget;
+        await c.Skep.CreateAsync(
+            $"echo-{port}",
+            $"exec {await EchoServer.PathAsync()} serve {target} {listenAddress}",
+            ["--env", "TASK={{.Task.ID}}", c[1].Only, .. Reachability.Publish(port, target)]);
+        SwarmTask task = (await c.Skep.RunsAsync($"echo-{port}", 1))[0];
+        return new(task.Id, task.Status.Container.Pid, target, new(c[2].Address, port), c.Outside.Address);
+    }
+
+    // The servers receive their requests before the fault, and respond after it, while no daemon repairs the node.
+    private static async Task<TappedPacket[]> LeaksAfterAsync(LanCluster c, Server[] servers, string fault, params SocketType[] types)
+    {
+        (Server Server, SocketType Type)[] flows = [.. from server in servers from type in types select (server, type)];
+        await Task.WhenAll(flows.Select(flow => c.Outside.Network.ReachesAsync(
+            flow.Server.Entry.Address, flow.Server.Entry.Port, [flow.Server.TaskId], flow.Type, seenAs: flow.Server.Client)));
+        string processes = string.Join(' ', servers.Select(static server => server.ProcessId));
+        await c[1].Machine.RunAsync($"kill -STOP {processes}");
+        List<Socket> clients = [];
+        try
+        {
+            foreach ((Server server, SocketType type) in flows)
+            {
+                clients.Add(await SendRequestAsync(c, server, type));
+            }
+            await c[1].Daemon.KillAsync();
+            await using var tap = new Wiretap(c.Lan, [Secret, .. servers.Select(static server => server.TaskId)], c[1].Machine);
+            await c[1].Machine.RunAsync($"{fault}; kill -CONT {processes}");
+            await Task.WhenAll(servers.Select(server => c.UntilAsync("the server responds", async () => await server.UnreadAsync() == 0)));
+            await tap.SeesOtherTrafficAsync(c.Outside.Address);
+            c[1].Daemon.Start();
+            return [.. tap.Plain];
+        }
+        finally
+        {
+            clients.ForEach(static client => client.Dispose());
+        }
+    }
+
+    private static async Task<Socket> SendRequestAsync(LanCluster c, Server server, SocketType type)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        int before = await server.UnreadAsync();
+        Socket client = await c.Outside.Network.ConnectAsync(server.Entry, type, timeout.Token);
+
+        // The first datagram may only discover the path's MTU.
+        await c.UntilAsync("the request waits in the frozen server", async () =>
+        {
+            await client.SendAsync(Request);
+            return await server.UnreadAsync() >= before + Request.Length;
+        });
+        return client;
+    }
+
+    /// <param name="Entry">Its published port on node-2.</param>
+    private sealed record Server(string TaskId, int ProcessId, int Target, IPEndPoint Entry, IPAddress Client)
+    {
+        /// <summary>The sum of the receive queues of its sockets.</summary>
+        public async Task<int> UnreadAsync()
+        {
+            Said sockets = await Shell.RunAsync(
+                "nsenter", ["--target", $"{ProcessId}", "--net", "ss", "--no-header", "--all", "--numeric", "-tu", $"sport = :{Target}"]);
+            return sockets.Ok.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Sum(static line => int.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[2], provider: null));
+        }
+    }
+}

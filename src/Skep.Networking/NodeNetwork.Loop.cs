@@ -225,6 +225,7 @@ public sealed partial class NodeNetwork
             _readyTunnels = [.. wanted.All<Tunnel>().Select(static t => t.Name).Where(_kernel.IsReady)];
             problems.AddRange(report.Errors.Select(static error => new NetworkProblem(NetworkProblemKind.Kernel, error)));
             problems.AddRange(report.Errors.Count == 0 && !_kernel.IsClean ? Unreachable() : []);
+            problems.AddRange(report.FilterErrors.Select(static error => new NetworkProblem(NetworkProblemKind.Kernel, error)));
             problems.AddRange(TasksWithoutDataPath());
         }
         return problems;

@@ -8,6 +8,9 @@ internal sealed class SyncReport
     /// <summary>The first changes that failed, with their causes.</summary>
     public List<string> Errors { get; } = [];
 
+    /// <summary>Why the <see cref="UplinkGuard"/> lacks filters. The tunnels work without them, so nothing waits for these.</summary>
+    public List<string> FilterErrors { get; } = [];
+
     /// <summary>What something else had changed, and is restored.</summary>
     public List<string> Repairs { get; } = [];
 

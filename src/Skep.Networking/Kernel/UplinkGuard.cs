@@ -29,8 +29,10 @@ internal sealed class UplinkGuard
         bool isDue = rewrite || !_isInstalled || changes.All.Any(static o => o is Guarded);
         if (isDue && wanted.All<GuardedLink>().Any())
         {
-            report.Try("install the filters against plain text", () => InstallAll(wanted, report));
-            _isInstalled = report.Errors.Count == 0;
+            var attempt = new SyncReport();
+            attempt.Try("install the filters against plain text", () => InstallAll(wanted, attempt));
+            _isInstalled = attempt.Errors.Count == 0;
+            report.FilterErrors.AddRange(attempt.Errors);
         }
     }
 

@@ -10,6 +10,8 @@ namespace Skep.Networking.Wanted;
 /// </summary>
 internal static class UplinkPlan
 {
+    private static readonly IPNetwork LinkLocal4 = IPNetwork.Parse("169.254.0.0/16");
+
     public static IEnumerable<KernelObject> OfHost(NodeView view, DataPath path)
     {
         if (view.Encryption != EncryptionPhase.Require)
@@ -17,7 +19,10 @@ internal static class UplinkPlan
             yield break;
         }
         yield return new GuardedTunnelPort(path.Port);
-        IEnumerable<string> links = view.Host.RoutableAddresses.Select(static a => a.Link).Append(path.Uplink);
+
+        // dhcpcd gives link-local addresses to the ports of the engines' bridges, whose packets the firewall does not mark.
+        IEnumerable<string> links =
+            view.Host.RoutableAddresses.Where(static a => !LinkLocal4.Contains(a.Address)).Select(static a => a.Link).Append(path.Uplink);
         foreach (string link in links.Except(["lo", .. view.Host.EngineBridges]))
         {
             yield return new GuardedLink(link);

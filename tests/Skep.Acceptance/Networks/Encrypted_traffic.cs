@@ -14,7 +14,7 @@ public sealed class Encrypted_traffic
     private const string OfWireGuardGo = "--ns $$ --nslist net -f '[w]ireguard-go sk-wg'";
 
     internal static readonly string[] On = ["cluster", "update", "default", "--encrypt-traffic"];
-    private static readonly string[] Off = ["cluster", "update", "default", "--encrypt-traffic=false"];
+    internal static readonly string[] Off = ["cluster", "update", "default", "--encrypt-traffic=false"];
 
     internal static void NeedWireGuard()
     {

@@ -30,23 +30,19 @@ public sealed class Encryption_without_its_rules
             "ip link del sk-transit",
         ];
 
-        // Without the filters, the wiretap reads each server's responses. The faults after it also show that the node restores them.
-        TappedPacket[] unfiltered = await LeaksAfterAsync(c, servers, $"{RemoveFilters}; {Flush}", Reachability.Protocols);
-        foreach (ProtocolType protocol in (ProtocolType[])[ProtocolType.Tcp, ProtocolType.Udp])
-        {
-            IEnumerable<TappedPacket> responses =
-                unfiltered.Where(p => p.Protocol == protocol && servers.Any(s => s.Target == p.Source.Port));
-            Assert.Equal(servers.Length, responses.DistinctBy(static packet => packet.Source).Count());
-        }
+        // The faults after this one also show that the node restores its filters.
+        await RespondAfterAsync(c, servers, $"{RemoveFilters}; {Flush}", Reachability.Protocols, tap => Wait.Until(
+            "without the filters, the wiretap reads each server's responses",
+            () => CountResponding(tap, servers, ProtocolType.Tcp) == servers.Length
+                && CountResponding(tap, servers, ProtocolType.Udp) == servers.Length));
 
         foreach (string fault in faults)
         {
-            TappedPacket[] leaks = await LeaksAfterAsync(c, servers, fault, Reachability.Protocols);
-            Assert.True(leaks.Length == 0, $"after {fault}: {string.Join(", ", leaks.AsEnumerable())}");
+            await LeaksNothingAfterAsync(c, servers, fault, Reachability.Protocols);
         }
 
         // A datagram without a conntrack entry is no response: tasks may send them to any address.
-        Assert.Empty(await LeaksAfterAsync(c, servers, "conntrack --flush 2>&1", SocketType.Stream));
+        await LeaksNothingAfterAsync(c, servers, "conntrack --flush 2>&1", SocketType.Stream);
     }
 
     [Fact]
@@ -61,12 +57,16 @@ public sealed class Encryption_without_its_rules
         var load = new ConstantLoad(web[1].Network, web[0].AddressOn("front"), EchoServer.Port, SocketType.Stream);
         await using (load)
         {
-            Task<Said> switching = c.Skep.CtlAsync(Encrypted_traffic.On);
+            // The node holds up neither switch.
+            await c.Skep.OkAsync(Encrypted_traffic.On);
+            await c.Skep.OkAsync(Encrypted_traffic.Off);
+            await c.HasNoProblemAsync(c[1]);
+            await c.Skep.OkAsync(Encrypted_traffic.On);
+
             await c.NamesProblemAsync(c[1], "kernel", "filters against plain text on eth0: .*`tc qdisc del dev eth0 ingress`");
             await c[1].Machine.RunAsync("tc qdisc del dev eth0 ingress");
             await c.UntilPrintsAsync(Encrypted_traffic.Encrypted, "cluster", "status");
             await c.HasNoProblemAsync(c[1]);
-            await switching;
         }
         Assert.Empty(load.Failures);
 
@@ -111,8 +111,20 @@ public sealed class Encryption_without_its_rules
         return new(task.Id, task.Status.Container.Pid, target, new(c[2].Address, port), c.Outside.Address);
     }
 
+    private static int CountResponding(Wiretap tap, Server[] servers, ProtocolType protocol) => tap.Plain
+        .Where(packet => packet.Protocol == protocol && servers.Any(server => server.Target == packet.Source.Port))
+        .DistinctBy(static packet => packet.Source)
+        .Count();
+
+    private static Task LeaksNothingAfterAsync(LanCluster c, Server[] servers, string fault, params SocketType[] types) =>
+        RespondAfterAsync(c, servers, fault, types, async tap =>
+        {
+            await tap.SeesOtherTrafficAsync(c.Outside.Address);
+            Assert.False(tap.Plain.Any(), $"after {fault}: {string.Join(", ", tap.Plain)}");
+        });
+
     // The servers receive their requests before the fault, and respond after it, while no daemon repairs the node.
-    private static async Task<TappedPacket[]> LeaksAfterAsync(LanCluster c, Server[] servers, string fault, params SocketType[] types)
+    private static async Task RespondAfterAsync(LanCluster c, Server[] servers, string fault, SocketType[] types, Func<Wiretap, Task> check)
     {
         (Server Server, SocketType Type)[] flows = [.. from server in servers from type in types select (server, type)];
         await Task.WhenAll(flows.Select(flow => c.Outside.Network.ReachesAsync(
@@ -130,9 +142,8 @@ public sealed class Encryption_without_its_rules
             await using var tap = new Wiretap(c.Lan, [Secret, .. servers.Select(static server => server.TaskId)], c[1].Machine);
             await c[1].Machine.RunAsync($"{fault}; kill -CONT {processes}");
             await Task.WhenAll(servers.Select(server => c.UntilAsync("the server responds", async () => await server.UnreadAsync() == 0)));
-            await tap.SeesOtherTrafficAsync(c.Outside.Address);
+            await check(tap);
             c[1].Daemon.Start();
-            return [.. tap.Plain];
         }
         finally
         {

@@ -88,6 +88,20 @@ public sealed class The_filters_of_an_uplink : IDisposable
     }
 
     [Fact]
+    public void Are_not_added_to_a_link_that_has_only_link_local_addresses()
+    {
+        _machine.Run("ip link add veth1 type veth peer name container");
+        WantedState state = ProcessesOn([53]);
+        (string, IPAddress)[] ofVeth = [("veth1", IPAddress.Parse("169.254.7.7")), ("veth1", IPAddress.Parse("fe80::7"))];
+        state.SetHost(Sample.Host() with { Addresses = [.. Sample.Host().Addresses, .. ofVeth] });
+
+        Assert.Empty(Apply(state.With()));
+
+        Assert.Empty(_machine.Run("tc filter show dev veth1 egress"));
+        Assert.False(Leaves(Own4, 53));
+    }
+
+    [Fact]
     public void Are_removed_by_a_daemon_that_starts_after_encryption_was_turned_off()
     {
         Assert.Empty(Apply(ProcessesOn([53])));
@@ -115,7 +129,7 @@ public sealed class The_filters_of_an_uplink : IDisposable
         (UplinkGuard guard, SyncReport report, Changes none) = (new(), new(), new([], []));
         guard.RemoveUnwanted(state.Objects, none, report);
         guard.Install(state.Objects, none, rewrite: false, report);
-        return report.Errors;
+        return report.Errors.Concat(report.FilterErrors).ToList();
     });
 
     private bool Leaves(string address, int port)

@@ -27,6 +27,12 @@ internal static class Bpf
     /// <summary>The verdicts of a filter of tc(8). <see cref="Pass"/> leaves the packet to the next filter.</summary>
     public static readonly Instruction Drop = Return(2), Pass = Return(uint.MaxValue);
 
+    /// <summary>
+    /// Drops a packet as if the network had lost it (TC_ACT_STOLEN). A local TCP socket takes <see cref="Drop"/> for a full queue, and
+    /// gives up its connection after 7 seconds.
+    /// </summary>
+    public static readonly Instruction DropSilently = Return(4);
+
     public static readonly Instruction LoadIndex = Statement(0x87, 0), SetIndexToIPv4HeaderLength = Statement(0xb1, IPHeader);
 
     public static Instruction Load(uint offset) => Statement(0x20, offset);

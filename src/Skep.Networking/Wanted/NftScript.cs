@@ -15,8 +15,9 @@ internal static class NftScript
     public static string Whole(Claims wanted)
     {
         StringBuilder script = new StringBuilder(Delete).Append($"table {Table} {{\n");
-        script.AppendJoin(
-            "", Ruleset.Sets.Select(static set => set.Declaration).Concat(MovedFlows.SetDeclarations).Select(static d => $"{d}\n"));
+        string[] sets =
+            [.. Ruleset.Sets.Select(static set => set.Declaration), .. MovedFlows.SetDeclarations, .. UdpClients.SetDeclarations];
+        script.AppendJoin("", sets.Select(static declaration => $"{declaration}\n"));
         script.AppendJoin("", wanted.All<Chain>().Select(static chain => $"chain {chain.Name} {{\n{chain.Rules}\n}}\n"));
         foreach ((string name, string? hook, string[] rules) in Ruleset.Chains)
         {

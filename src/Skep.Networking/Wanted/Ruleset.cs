@@ -30,6 +30,7 @@ internal static class Ruleset
     [
         Set("uplink", "ifname"),
         Set("guarded_links", "ifname"),
+        Set(UdpClients.Ports, "inet_service"),
         Set("vpn_tunnel_ports", "inet_service"),
         Set("own_tunnel_port", "inet_service"),
         Set("tunnel_ports", "inet_service"),
@@ -231,6 +232,7 @@ internal static class Ruleset
         ("input", "type filter hook input priority -10",
         [
             "udp dport @own_tunnel_port goto tunnel_input",
+            .. UdpClients.Remember.Select(static rule => $"iifname {Transit} {rule}"),
             "ct state established,related accept",
             $"{IsOurs} accept",
             $"ip daddr {Reserved.Self4} th dport {Reserved.DnsPort}-{Reserved.BuiltInPort} drop",
@@ -307,6 +309,7 @@ internal static class Ruleset
             $"ip saddr {Reserved.Self4} ct direction original drop",
             $"ip6 saddr {Reserved.Self6} ct direction original drop",
             .. IPFamily.Both.Select(static f => $"ct state new tcp flags & ack == ack {f.Ip} saddr . tcp sport @guarded_listeners{f} drop"),
+            .. UdpClients.DropNewFlows,
         ]),
 
         // BridgeGuard and UplinkGuard need a mark, which another firewall may have changed since.

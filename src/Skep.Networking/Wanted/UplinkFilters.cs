@@ -48,9 +48,10 @@ internal static class UplinkFilters
         PortKey[] ports = [.. guarded.OfType<GuardedPort>().Select(static g => g.Port)];
         return
         [
-            .. IfIn(destination, transit, Drop),
+            .. IfIn(destination, transit, DropSilently),
             .. IfFromAny(source, hosts, [.. DropPorts(ports, ipv6), .. DropQuotedRequests(ipv6), Pass]),
-            .. subnets.Append(transit).SelectMany(subnet => IfIn(source, subnet, Drop)),
+            .. IfIn(source, transit, DropSilently),
+            .. subnets.SelectMany(subnet => IfIn(source, subnet, Drop)),
             Pass,
         ];
     }
@@ -68,8 +69,8 @@ internal static class UplinkFilters
         return
         [
             .. loadProtocol,
-            .. IfEqual((uint)ProtocolType.Tcp, DropSourcePorts(ports.Where(static port => !port.IsUdp))),
-            .. IfEqual((uint)ProtocolType.Udp, DropSourcePorts(ports.Where(static port => port.IsUdp))),
+            .. IfEqual((uint)ProtocolType.Tcp, DropSourcePorts(ports.Where(static port => !port.IsUdp), DropSilently)),
+            .. IfEqual((uint)ProtocolType.Udp, DropSourcePorts(ports.Where(static port => port.IsUdp), Drop)),
         ];
     }
 
@@ -83,11 +84,11 @@ internal static class UplinkFilters
             : [Load8(ProtocolOfIPv4), .. IfEqual((uint)ProtocolType.Icmp, IfIn(Quoted4, Reserved.Transit4, Drop))];
     }
 
-    private static Instruction[] DropSourcePorts(IEnumerable<PortKey> ports)
+    private static Instruction[] DropSourcePorts(IEnumerable<PortKey> ports, Instruction verdict)
     {
         // Consecutive ports have the same distance to their positions.
         IEnumerable<IEnumerable<uint>> ranges =
             ports.Select(static port => (uint)port.Port).Order().Index().GroupBy(static p => p.Item - p.Index, static p => p.Item);
-        return [Load16Indexed(SourcePort), .. ranges.SelectMany(static range => IfBetween(range.First(), range.Last(), Drop)), Pass];
+        return [Load16Indexed(SourcePort), .. ranges.SelectMany(range => IfBetween(range.First(), range.Last(), verdict)), Pass];
     }
 }

@@ -55,6 +55,10 @@ internal static class UplinkPlan
                 ? [.. view.Host.RoutableAddresses.Select(static a => a.Address)]
                 : [.. IPFamily.Both.Select(family => view.Host.BoundAddress(target, family))];
             yield return new GuardedPort(target);
+            if (port.IsUdp)
+            {
+                yield return new Element(UdpClients.Ports, $"{target.Port}");
+            }
         }
         else if (task.Attachments is [var first, ..])
         {

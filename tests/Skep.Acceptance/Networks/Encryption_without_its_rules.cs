@@ -41,8 +41,12 @@ public sealed class Encryption_without_its_rules
             await LeaksNothingAfterAsync(c, servers, fault, Reachability.Protocols);
         }
 
-        // A datagram without a conntrack entry is no response: tasks may send them to any address.
+        // A container's datagram without a conntrack entry is no response: tasks may send them to any address.
         await LeaksNothingAfterAsync(c, servers, "conntrack --flush 2>&1", SocketType.Stream);
+
+        // The process on the wildcard address then responds from another address than the request's.
+        string preferOtherSource = $"ip address add 192.0.2.250/24 dev eth0; ip route add {c.Outside.Address} dev eth0 src 192.0.2.250";
+        await LeaksNothingAfterAsync(c, servers, preferOtherSource, Reachability.Protocols);
     }
 
     [Fact]

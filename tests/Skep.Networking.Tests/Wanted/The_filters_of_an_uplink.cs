@@ -80,6 +80,29 @@ public sealed class The_filters_of_an_uplink : IDisposable
     }
 
     [Fact]
+    public async Task Let_a_process_retransmit_over_TCP_as_after_any_loss()
+    {
+        using var outside = new Namespace();
+        _machine.Run($"ip link set eth0 arp on; ip link set switch netns {outside.Id}");
+        outside.Run("ip address add 192.0.2.99/24 dev switch; ip link set switch up");
+        using Socket listener = NamespaceThread.Run(_machine.Id, static () => new Socket(SocketType.Stream, ProtocolType.Tcp));
+        using Socket client = NamespaceThread.Run(outside.Id, static () => new Socket(SocketType.Stream, ProtocolType.Tcp));
+        listener.Bind(new IPEndPoint(IPAddress.Any, 80));
+        listener.Listen();
+        await client.ConnectAsync(IPAddress.Parse(Own4), 80);
+        using Socket server = await listener.AcceptAsync();
+        Assert.Empty(Apply(Encrypted([Sample.Process(0, Sample.Web, target: 80)])));
+
+        server.Send(new byte[1]);
+
+        // A socket that learns of the drop only probes, and gives up sooner than the node may repair its rules.
+        await Poll.UntilAsync(() => _machine.Run("ss --no-header --tcp --info").Contains("retrans:", StringComparison.Ordinal));
+        Assert.Equal(0, client.Available);
+        Assert.Empty(Apply(Sample.State().With()));
+        await Poll.UntilAsync(() => client.Available == 1);
+    }
+
+    [Fact]
     public void Report_more_ports_than_a_program_holds()
     {
         List<string> errors = Apply(ProcessesOn([.. Enumerable.Range(1000, 700).Select(static n => 2 * n)]));

@@ -90,6 +90,11 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
         var socket = new Socket(backend.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         try
         {
+            // It fails while the transit link is missing, as just after a boot. The default route would take the datagram in plain text.
+            if (Reserved.Transit4.Contains(backend.Address))
+            {
+                socket.Bind(new IPEndPoint(Reserved.Self4, 0));
+            }
             socket.AllowOverlay().Connect(backend);
         }
         catch (SocketException e)

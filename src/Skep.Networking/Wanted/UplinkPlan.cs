@@ -85,6 +85,7 @@ internal static class UplinkPlan
         {
             // The relay may respond for the task. Over TCP, it does so from the transit link's address.
             yield return new GuardedPort(port);
+            yield return new Element(UdpClients.Ports, $"{port.Port}");
         }
     }
 }

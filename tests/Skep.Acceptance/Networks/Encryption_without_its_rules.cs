@@ -5,7 +5,7 @@ using Skep.TestEngine;
 
 namespace Skep.Acceptance.Networks;
 
-/// <summary>The tasks are on node-1, and clients reach them through node-2. So node-1 must send nothing of theirs in plain text.</summary>
+/// <summary>The tasks are on node-1, and clients reach them through node-2. Only that node's responses may be plain text.</summary>
 [Needs("conntrack")]
 public sealed class Encryption_without_its_rules
 {
@@ -85,6 +85,33 @@ public sealed class Encryption_without_its_rules
         Inject("without the filters");
 
         Assert.Equal("without the filters", await sink.FirstAsync());
+    }
+
+    [Fact]
+    public async Task Relays_no_datagram_after_a_reboot_until_the_tunnel_exists()
+    {
+        await using LanCluster c = await Encrypted_traffic.StartAsync(2);
+        await c.Skep.OkAsync(Encrypted_traffic.On);
+        Server server = await StartProcessAsync(c, OfProcess, IPAddress.IPv6Any);
+        Task ReachesAsync() => c.Outside.Network.ReachesAsync(server.Entry.Address, server.Entry.Port, [server.TaskId], SocketType.Dgram);
+        await ReachesAsync();
+        await c[2].Machine.PowerOffAsync();
+        await c[2].Machine.PowerOnAsync();
+        await using var tap = new Wiretap(c.Lan, [Secret], c[2].Machine);
+        using Socket client = c.Outside.Network.Open(server.Entry.Address, SocketType.Dgram);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
+
+        c[2].Daemon.Start();
+        Task reached = ReachesAsync();
+        while (!reached.IsCompleted)
+        {
+            await client.SendToAsync(Encoding.ASCII.GetBytes(Secret), server.Entry);
+            await timer.WaitForNextTickAsync();
+        }
+        await reached;
+
+        await tap.SeesOtherTrafficAsync(c.Outside.Address);
+        Assert.DoesNotContain(tap.Plain, packet => !packet.Destination.Address.Equals(server.Client));
     }
 
     private static async Task<Server[]> StartServersAsync(LanCluster c)

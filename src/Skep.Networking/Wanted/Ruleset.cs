@@ -310,6 +310,10 @@ internal static class Ruleset
             $"ip6 saddr {Reserved.Self6} ct direction original drop",
             .. IPFamily.Both.Select(static f => $"ct state new tcp flags & ack == ack {f.Ip} saddr . tcp sport @guarded_listeners{f} drop"),
             .. UdpClients.DropNewFlows,
+
+            // The error that quotes a peer's request, which arrived before the table was restored.
+            $"meta l4proto icmp ct original ip daddr {Reserved.Transit4} drop",
+            $"meta l4proto ipv6-icmp ct original ip6 daddr {Reserved.Transit6} drop",
         ]),
 
         // BridgeGuard and UplinkGuard need a mark, which another firewall may have changed since.

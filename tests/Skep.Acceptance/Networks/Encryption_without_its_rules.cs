@@ -12,6 +12,8 @@ public sealed class Encryption_without_its_rules
     private const int OfOverlay = 8080, OfDefaultBridge = 8081, OfProcess = 8082, OfBoundProcess = 8083, ToTarget = 1000;
     private const string Secret = "a-secret-of-the-client", Flush = "nft flush ruleset";
     private const string RemoveFilters = "tc qdisc del dev eth0 clsact";
+    private const string AddOtherFirewall = "nft 'add table inet other; add chain inet other in { type nat hook prerouting priority 0; }; "
+        + "add rule inet other in ct state new accept'";
 
     // Over UDP, it has fragments.
     private static readonly byte[] Request = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(Secret, 100)));
@@ -25,7 +27,7 @@ public sealed class Encryption_without_its_rules
         string[] faults =
         [
             Flush,
-            "nft 'delete table inet skep; add table inet other; add chain inet other in { type nat hook prerouting priority 0; }'",
+            $"{AddOtherFirewall}; nft delete table inet skep",
             "ip -4 rule del priority 90; ip -6 rule del priority 90",
             "ip link del sk-transit",
         ];
@@ -85,6 +87,30 @@ public sealed class Encryption_without_its_rules
         Inject("without the filters");
 
         Assert.Equal("without the filters", await sink.FirstAsync());
+    }
+
+    [Fact]
+    public async Task Drops_the_ICMP_error_for_a_request_that_arrived_before_the_rules_were_restored()
+    {
+        await using LanCluster c = await Encrypted_traffic.StartAsync(2);
+        await c.Skep.OkAsync(Encrypted_traffic.On);
+        Server server = await StartProcessAsync(c, OfProcess, IPAddress.IPv6Any);
+        await c.Outside.Network.ReachesAsync(server.Entry.Address, server.Entry.Port, [server.TaskId], SocketType.Dgram);
+        async Task<bool> HasNeighborAsync(string states) =>
+            (await c[1].Machine.RunAsync($"ip -4 neigh show dev sk-transit {states}")).Length > 0;
+        await c[1].Daemon.KillAsync();
+        await c[1].Machine.RunAsync($"nft list table inet skep >/run/skep.nft; {Flush}; {AddOtherFirewall}");
+        await using var tap = new Wiretap(c.Lan, [Secret], c[1].Machine);
+        using Socket client = await c.Outside.Network.ConnectAsync(server.Entry, SocketType.Dgram, default);
+
+        // Without the rules, the node forwards the request, and gives up when ARP has failed.
+        await client.SendAsync(Encoding.ASCII.GetBytes(Secret));
+        await c.UntilAsync("the node looks for the request's destination", () => HasNeighborAsync("nud incomplete nud failed"));
+        await c[1].Machine.RunAsync("nft -f /run/skep.nft");
+        await c.UntilAsync("the node gives up", () => HasNeighborAsync("nud failed"));
+
+        await tap.SeesOtherTrafficAsync(c.Outside.Address);
+        Assert.Empty(tap.Plain);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Grpc.Core;
+using Skep.Manager.Stacks;
 using Skep.Manager.VolumeOperations;
 using Skep.Specs;
 using Skep.V1;
@@ -116,6 +117,31 @@ public sealed class Removing_a_stack
         Assert.Equal((network, 1UL), (NetworkId, _cluster.Deployment.Number));
         Assert.Equal(["shop_key"], _cluster.Names<Secret>());
         Assert.Equal(["skep.deployment.v1"], _cluster.Records());
+    }
+
+    [Fact]
+    public async Task Fails_no_plan_that_is_made_while_its_network_goes()
+    {
+        StackSpec stack = Shop.Usual().WithNetwork();
+        for (int round = 0; round < 20; round++)
+        {
+            _cluster.Succeed(stack);
+            _cluster.Remove();
+
+            // The cluster's own sweeper sees this only in the next round.
+            SwarmTask[] stopping = [.. _cluster.Store.CaptureLists().List<SwarmTask>()];
+            await _cluster.Store.BatchAsync(stopping, static (tx, task) => tx.Remove<SwarmTask>(task.Id));
+            StackSweeper sweeper = _cluster.Stacks.NewSweeper();
+            sweeper.Load(_cluster.Store.CaptureLists());
+            Task<StackPlan>[] plans =
+                [.. Enumerable.Range(0, 8).Select(_ => _cluster.Stacks.Plan(new() { Stack = stack.Clone() }, StackCluster.Call))];
+
+            await plans[0];
+            await sweeper.StepAsync(CancellationToken.None);
+
+            Assert.All(await Task.WhenAll(plans), static plan => Assert.Empty(plan.AllErrors()));
+            Assert.Empty(_cluster.Names<Network>());
+        }
     }
 
     [Fact]

@@ -180,8 +180,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
     internal async Task<PlannedDeployment> PlanAsync(DeployStackRequest request, RestoredData? restored, CancellationToken ct)
     {
         List<SpecProblem> ofNodes = await PrepareAsync(request, ct);
-        PlannedDeployment planned =
-            await InTurnAsync(() => Task.FromResult(StackPlanner.Plan(store, fleet, why.Digest.Snapshot(), request, restored, ct)), ct);
+        PlannedDeployment planned = await InTurnAsync(() => Task.FromResult(PlanWithoutGate(request, restored, ct)), ct);
         planned.Plan.Errors.Add(ofNodes);
         return planned;
     }
@@ -271,6 +270,25 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
 
         static SpecProblem ErrorOf(string field, string text) =>
             new() { Field = field, Message = text, Code = (uint)StatusCode.FailedPrecondition };
+    }
+
+    // Between a plan's reads of the store, the sweeper may remove a network of a stack that was just removed.
+    private PlannedDeployment PlanWithoutGate(DeployStackRequest request, RestoredData? restored, CancellationToken ct)
+    {
+        for (int retriesLeft = request.Stack.Networks.Count; ; retriesLeft--)
+        {
+            int networks = CountStoredNetworks();
+
+            // The planner changes its request.
+            PlannedDeployment planned = StackPlanner.Plan(store, fleet, why.Digest.Snapshot(), request.Clone(), restored, ct);
+            if (!planned.HasErrors || retriesLeft == 0 || CountStoredNetworks() == networks)
+            {
+                return planned;
+            }
+        }
+
+        int CountStoredNetworks() => store.Read(
+            view => request.Stack.Networks.Count(declared => view.ByName<Network>(declared.Annotations?.Name ?? "") is not null));
     }
 
     private async Task<DeployStackResponse> StartDeploymentAsync(

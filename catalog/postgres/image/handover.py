@@ -44,13 +44,16 @@ def step(role, others):
     staying = {name: member["role"] for name, member in others.items() if is_staying(member)}
     if not staying and settings.NAME == FIRST:
         return role == "leader" or not others
+    successors = staying or {name: member["role"] for name, member in others.items() if name == FIRST}
+
+    # The primary may be switching over to this member. If it then stopped, no other one could take over.
     if role == "sync_standby":
-        return "replica" not in staying.values()
+        return "replica" not in successors.values()
     if role != "leader":
         return True
 
-    for name in staying or [FIRST]:
-        if others.get(name, {}).get("role") == "sync_standby":
+    for name, its_role in successors.items():
+        if its_role == "sync_standby":
             switch_over(name)
     return False
 

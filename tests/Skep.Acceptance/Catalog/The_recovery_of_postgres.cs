@@ -26,6 +26,18 @@ public sealed class The_recovery_of_postgres(ITestOutputHelper output)
         receiver.kill()
         """;
 
+    // Prints whether member-2 may stop while all members are leaving: as the synchronous replica, and once member-1 has that role.
+    private const string MayStop = """
+        import sys
+        sys.path.append("/app")
+        import handover, settings
+        settings.NAME = "member-2"
+        def leaving(role):
+            return {"role": role, "state": "running", "tags": {"leaving": True}}
+        for own, of_first in (("sync_standby", "replica"), ("replica", "sync_standby")):
+            print(handover.step(own, {"member-1": leaving(of_first), "member-3": leaving("leader")}))
+        """;
+
     private const string WriteLog = "select count(pg_logical_emit_message(true, '', repeat('x', 1000000))) from generate_series(1, 100)";
     private const string CurrentReplicas = "select count(*) from pg_stat_replication where flush_lsn = pg_current_wal_lsn()";
     private const string Sigstop = "19";
@@ -178,6 +190,9 @@ public sealed class The_recovery_of_postgres(ITestOutputHelper output)
             await c.UntilReplicatingAsync();
         }
         await c.UntilRecoveredAsync();
+
+        // The primary may have begun a switchover to the synchronous replica just before that was told to stop.
+        Assert.Equal("False\nTrue\n", await c.Skep.OkAsync("exec", "db_member.1", "python3", "-c", MayStop));
         Assert.Contains("swarmctl catalog upgrade", await c.RefusalAsync("service", "scale", "db_member=1"));
         await c.CtlAsync("catalog", "upgrade", "db", "--set", "MEMBERS=1");
         await c.Skep.RunsAsync("db_member", 1);

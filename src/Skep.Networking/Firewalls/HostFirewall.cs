@@ -1,5 +1,6 @@
 using Skep.Networking.Kernel;
 using Skep.Networking.Model;
+using Skep.Networking.Wanted;
 
 namespace Skep.Networking.Firewalls;
 
@@ -19,6 +20,10 @@ public sealed class HostFirewall
 
     /// <summary>The nftables rule that lets the connections pass which Skep's own rules have allowed.</summary>
     public static string AcceptRule { get; } = $"ct mark & 0x{Marks.AnyMask:x} == 0x{Marks.Allowed:x} accept";
+
+    /// <summary>The commands that list Skep's own sets and maps, except those that have the addresses of clients.</summary>
+    public static IEnumerable<string> CommandsForOwnSets =>
+        Ruleset.Sets.Select(static set => $"nft list {set.Declaration.Split(' ')[0]} {Ruleset.Family} {Ruleset.Name} {set.Name}");
 
     /// <summary>Reads the rules, which needs root.</summary>
     /// <exception cref="IOException">A command failed.</exception>

@@ -14,7 +14,10 @@ public static partial class NatTargets
     public static async Task<IReadOnlySet<string>> ListAsync()
     {
         var rules = new StringBuilder(Command.Find("iptables") is null ? "" : await RunAsync("iptables", "-w", "-t", "nat", "-S"));
-        foreach (string table in Tables.Intersect((await RunAsync("nft", "list", "tables")).Split('\n')))
+
+        // `list tables` reads the elements of all sets, which can take seconds.
+        string[] lines = (await RunAsync("nft", "--terse", "list", "chains")).Split('\n');
+        foreach (string table in Tables.Where(table => lines.Contains($"{table} {{")))
         {
             rules.Append(await RunAsync("nft", "--terse", "list", table));
         }

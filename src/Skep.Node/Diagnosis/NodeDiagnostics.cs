@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Skep.Api;
+using Skep.Networking.Firewalls;
 using Skep.Node.Preflight;
 using Skep.V1;
 
@@ -26,7 +27,7 @@ internal sealed class NodeDiagnostics(NodeOptions options, RecentLog log)
             "network.txt",
             RunAsync(["ip -details -statistics address", "ip rule", "ip -6 rule", "ip route show table all", "ss -lntu"], ct)),
         FileAsync("neighbors.txt", RunAsync(["ip neighbor", "bridge fdb"], ct)),
-        FileAsync("firewall.txt", RunAsync(["iptables-save", "nft --terse list ruleset", "nft list table inet skep"], ct)));
+        FileAsync("firewall.txt", RunAsync(["iptables-save", "nft --terse list ruleset", .. HostFirewall.CommandsForOwnSets], ct)));
 
     // It begins at a whole line, because the managers would not recognize the rest of a secret.
     private static async Task<DiagnosticFile> FileAsync(string name, Task<string> text)

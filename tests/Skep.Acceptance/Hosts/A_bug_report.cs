@@ -26,7 +26,7 @@ public sealed class A_bug_report
 
         Assert.Equal("", said.Errors);
         Assert.Matches(": 3 nodes, ", said.Output);
-        string[] expected = ["leaky", "/[redacted]/[redacted]/[redacted]", "sk-transit", "table inet skep", " firewall: "];
+        string[] expected = ["leaky", "/[redacted]/[redacted]/[redacted]", "sk-transit", "table inet skep", "8080 : goto", " firewall: "];
         Assert.All(expected, text => Assert.Contains(text, all, StringComparison.Ordinal));
         Assert.All(c.Nodes, node => Assert.Contains($"Node {node.Id} of cluster", all, StringComparison.Ordinal));
         string[] confidential =

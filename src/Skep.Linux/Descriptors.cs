@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using static Skep.Linux.SocketMessages;
 
 namespace Skep.Linux;
 
@@ -12,7 +13,7 @@ public static unsafe partial class Descriptors
     public const int MaxPerMessage = 8;
 
     private const int SocketLevel = 1, PassFiles = 1;
-    private const int DoNotWait = 0x40, NoSignal = 0x4000, CloseOnExec = 0x4000_0000;
+    private const int NoSignal = 0x4000, CloseOnExec = 0x4000_0000;
 
     /// <summary>Returns another descriptor for the same open file or socket.</summary>
     /// <exception cref="IOException">The process has too many open files.</exception>
@@ -71,7 +72,7 @@ public static unsafe partial class Descriptors
         for (int i = 0; i < files.Count; i++)
         {
             ObjectDisposedException.ThrowIf(files[i].IsClosed, files[i]);
-            control.Files[i] = (int)files[i].DangerousGetHandle();
+            control.Data[i] = (int)files[i].DangerousGetHandle();
         }
         fixed (byte* start = bytes)
         {
@@ -98,7 +99,7 @@ public static unsafe partial class Descriptors
             {
                 for (int i = 0; i < ((int)control.Length - Control.HeaderBytes) / sizeof(int); i++)
                 {
-                    files.Add(new SafeFileHandle(control.Files[i], ownsHandle: true));
+                    files.Add(new SafeFileHandle(control.Data[i], ownsHandle: true));
                 }
             }
             return count;
@@ -134,43 +135,4 @@ public static unsafe partial class Descriptors
 
     [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     private static partial int FileControl(SafeHandle file, int command, nint argument);
-
-    [LibraryImport("libc", EntryPoint = "sendmsg", SetLastError = true)]
-    private static partial nint SendMessage(SafeHandle socket, Message* message, int flags);
-
-    [LibraryImport("libc", EntryPoint = "recvmsg", SetLastError = true)]
-    private static partial nint ReceiveMessage(SafeHandle socket, Message* message, int flags);
-
-    // struct iovec
-    [StructLayout(LayoutKind.Sequential)]
-    private readonly struct Vector(byte* start, nuint length)
-    {
-        private readonly byte* _start = start;
-        private readonly nuint _length = length;
-    }
-
-    // struct msghdr
-    [StructLayout(LayoutKind.Sequential)]
-    private struct Message
-    {
-        public byte* Address;
-        public uint AddressLength;
-        public Vector* Vectors;
-        public nuint VectorCount;
-        public Control* Control;
-        public nuint ControlLength;
-        public int Flags;
-    }
-
-    // struct cmsghdr, and its data
-    [StructLayout(LayoutKind.Sequential)]
-    private struct Control
-    {
-        public const int HeaderBytes = 16;
-
-        public nuint Length;
-        public int Level;
-        public int Type;
-        public fixed int Files[MaxPerMessage];
-    }
 }

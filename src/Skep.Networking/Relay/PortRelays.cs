@@ -86,7 +86,8 @@ internal sealed class PortRelays(RelayLimits limits, TimeProvider time, ILogger 
         {
             await (port.IsUdp
                 ? new UdpRelay(listener.Socket, port.Port, listener.Backends, limits, time, logger).RunAsync(stopping)
-                : new TcpRelay(listener.Socket, port.Port, listener.Backends, limits, logger, _connections.Token).RunAsync(stopping));
+                : new TcpRelay(listener.Socket, port.Port, listener.Backends, limits, time, logger, _connections.Token)
+                    .RunAsync(stopping));
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
         {

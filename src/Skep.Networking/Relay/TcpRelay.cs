@@ -18,7 +18,7 @@ namespace Skep.Networking.Relay;
 [SuppressMessage(
     "Reliability", "CA1001", Justification = "Connections outlive the listener, and a semaphore without a wait handle needs no disposal.")]
 internal sealed class TcpRelay(
-    Socket listener, int port, Backends backends, RelayLimits limits, ILogger logger, CancellationToken connections)
+    Socket listener, int port, Backends backends, RelayLimits limits, TimeProvider time, ILogger logger, CancellationToken connections)
 {
     private const int KeepAliveSeconds = 120;
 
@@ -26,6 +26,7 @@ internal sealed class TcpRelay(
     private static readonly TimeSpan AcceptRetry = TimeSpan.FromMilliseconds(50);
 
     private readonly SemaphoreSlim _slots = new(limits.MaxConnections);
+    private readonly FullWarning _full = new(port, "tcp", limits.MaxConnections, time, logger);
 
     /// <summary>Accepts connections until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken ct)
@@ -34,7 +35,7 @@ internal sealed class TcpRelay(
         {
             if (!await _slots.WaitAsync(0, ct))
             {
-                RelayLog.Full(logger, port, "tcp", limits.MaxConnections);
+                _full.Log();
                 await _slots.WaitAsync(ct);
             }
 

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using Skep.Linux;
 using Skep.Networking.Model;
 
 namespace Skep.Networking.Relay;
@@ -15,7 +16,7 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
 {
     private const int MaxDatagramSizeBytes = 65535;
     private readonly ConcurrentDictionary<SocketAddress, Session> _sessions = new();
-    private bool _loggedFull;
+    private readonly FullWarning _full = new(port, "udp", limits.MaxSessions, time, logger);
 
     /// <summary>The number of open sessions.</summary>
     public int Count => _sessions.Count;
@@ -23,25 +24,20 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
     /// <summary>Forwards datagrams until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken ct)
     {
-        byte[] buffer = new byte[MaxDatagramSizeBytes];
+        byte[] buffer = new byte[MaxDatagramSizeBytes], localAddress = PacketInfo.Enable(listener);
         var from = new SocketAddress(listener.AddressFamily);
         try
         {
             while (true)
             {
-                int size;
-                try
+                int? received = PacketInfo.TryReceive(listener, buffer, from, localAddress);
+                if (received is not { } size)
                 {
-                    size = await listener.ReceiveFromAsync(buffer, SocketFlags.None, from, ct);
+                    await listener.ReceiveAsync(buffer.AsMemory(0, 1), SocketFlags.Peek, ct);
                 }
-                catch (SocketException) when (!ct.IsCancellationRequested)
+                else if (SessionOf(from, ct) is { } session)
                 {
-                    // An earlier response did not reach its client, which the kernel reports in the next call.
-                    continue;
-                }
-
-                if (SessionOf(from, ct) is { } session)
-                {
+                    session.RespondFrom(localAddress);
                     await session.SendAsync(buffer.AsMemory(0, size), ct);
                 }
             }
@@ -70,16 +66,10 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
 
         if (_sessions.Count >= limits.MaxSessions)
         {
-            if (!_loggedFull)
-            {
-                _loggedFull = true;
-                RelayLog.Full(logger, port, "udp", limits.MaxSessions);
-            }
-
+            _full.Log();
             return null;
         }
 
-        _loggedFull = false;
         if (backends.InTurn() is not [var backend, ..])
         {
             return null;
@@ -155,7 +145,12 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
         try
         {
             int size = await session.Socket.ReceiveAsync(buffer, SocketFlags.None, ct);
-            await listener.SendToAsync(buffer.AsMemory(0, size), SocketFlags.None, client, ct);
+            bool isSent = PacketInfo.TrySend(listener, buffer.AsSpan(0, size), client, session.LocalAddress);
+            if (!isSent)
+            {
+                // The request was a broadcast, or the socket's buffer is full.
+                await listener.SendToAsync(buffer.AsMemory(0, size), SocketFlags.None, client, ct);
+            }
         }
         finally
         {
@@ -166,6 +161,7 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
     private sealed class Session(Socket socket, IPEndPoint backend, TimeProvider time)
     {
         private long _lastUsed = time.GetTimestamp();
+        private volatile byte[] _localAddress = [];
 
         public Socket Socket => socket;
 
@@ -173,7 +169,18 @@ internal sealed class UdpRelay(Socket listener, int port, Backends backends, Rel
 
         public long LastUsed => Volatile.Read(ref _lastUsed);
 
+        /// <summary>The address to which the client sent its last datagram.</summary>
+        public ReadOnlySpan<byte> LocalAddress => _localAddress;
+
         public void Touch() => Volatile.Write(ref _lastUsed, time.GetTimestamp());
+
+        public void RespondFrom(ReadOnlySpan<byte> localAddress)
+        {
+            if (!localAddress.SequenceEqual(_localAddress))
+            {
+                _localAddress = localAddress.ToArray();
+            }
+        }
 
         public async ValueTask SendAsync(ReadOnlyMemory<byte> datagram, CancellationToken ct)
         {

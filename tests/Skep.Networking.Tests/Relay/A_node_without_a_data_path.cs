@@ -197,6 +197,26 @@ public sealed class A_node_without_a_data_path : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_UDP_response_comes_from_the_address_that_the_request_was_sent_to()
+    {
+        using var task = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        using var client = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        int port = Ports.Free();
+        await _network.ServeAsync(
+            Published("t", port, PortOf(task.Client), PortConfig.Types.Protocol.Udp), IPAddress.Loopback, _deadline.Token);
+
+        foreach (string address in (string[])["127.0.0.2", "127.0.0.3", "127.0.0.1"])
+        {
+            var entry = new IPEndPoint(IPAddress.Parse(address), port);
+            await client.SendAsync("request"u8.ToArray(), entry, _deadline.Token);
+            UdpReceiveResult request = await task.ReceiveAsync(_deadline.Token);
+            await task.SendAsync("response"u8.ToArray(), request.RemoteEndPoint, _deadline.Token);
+
+            Assert.Equal(entry, (await client.ReceiveAsync(_deadline.Token)).RemoteEndPoint);
+        }
+    }
+
+    [Fact]
     public async Task A_UDP_client_moves_to_another_task_when_its_task_is_withdrawn()
     {
         using UdpClient old = new(new IPEndPoint(IPAddress.Loopback, 0)), next = new(new IPEndPoint(IPAddress.Loopback, 0));

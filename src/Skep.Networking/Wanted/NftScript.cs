@@ -16,7 +16,10 @@ internal static class NftScript
     {
         StringBuilder script = new StringBuilder(Delete).Append($"table {Table} {{\n");
         string[] sets =
-            [.. Ruleset.Sets.Select(static set => set.Declaration), .. MovedFlows.SetDeclarations, .. UdpClients.SetDeclarations];
+        [
+            .. Ruleset.Sets.Select(static set => set.Declaration),
+            .. MovedFlows.SetDeclarations, .. UdpClients.SetDeclarations, .. UdpResponses.SetDeclarations,
+        ];
         script.AppendJoin("", sets.Select(static declaration => $"{declaration}\n"));
         script.AppendJoin("", wanted.All<Chain>().Select(static chain => $"chain {chain.Name} {{\n{chain.Rules}\n}}\n"));
         foreach ((string name, string? hook, string[] rules) in Ruleset.Chains)

@@ -141,6 +141,7 @@ internal sealed class PortPlan
         new Element($"{_port.Protocol}_local{family}", $"{_port.Port}", "goto host_task"),
         new Element($"{_port.Protocol}_host{family}", $"{_port.Port}", $"{port}"),
         new PortBackend(_port, new(family.Any, port)),
+        .. _port.IsUdp ? [new Element(UdpResponses.Ports, $"{port}")] : Array.Empty<KernelObject>(),
     ];
 
     // The port of a process that listens on all addresses. Otherwise the relay's, which reaches the loopback and IPv4-only containers.

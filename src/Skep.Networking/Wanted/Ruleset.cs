@@ -31,6 +31,7 @@ internal static class Ruleset
         Set("uplink", "ifname"),
         Set("guarded_links", "ifname"),
         Set(UdpClients.Ports, "inet_service"),
+        Set(UdpResponses.Ports, "inet_service"),
         Set("vpn_tunnel_ports", "inet_service"),
         Set("own_tunnel_port", "inet_service"),
         Set("tunnel_ports", "inet_service"),
@@ -90,8 +91,8 @@ internal static class Ruleset
     public static string Slot(object owner, int slot) => $"{owner} . {Marks.FirstSlot + slot}";
 
     /// <summary>
-    /// A UDP socket on the wildcard address replies from the address of the link towards the client. A request that arrives through a
-    /// peer must be translated to that address, or its reply is not recognized.
+    /// A UDP socket on the wildcard address usually replies from the primary address of the link towards the client. A request from a peer
+    /// is translated to that address, so that its replies are recognized even if <see cref="UdpResponses"/> has forgotten the client.
     /// </summary>
     public static Chain ReplySource(IEnumerable<(string Link, IPAddress Address)> primaries) => new(
         ReplySourceChain,
@@ -200,6 +201,9 @@ internal static class Ruleset
     private static (string, string?, string[])[] Filters() =>
     [
         ("raw_prerouting", "type filter hook prerouting priority -300", MovedFlows.Rules),
+
+        // Its type makes the kernel route a packet again, because the machine may route by source address.
+        ("correct_source", "type route hook output priority -310", [.. UdpResponses.CorrectSource]),
         ("raw_output", "type filter hook output priority -300", MovedFlows.Rules),
         ("prerouting", "type filter hook prerouting priority -150",
         [
@@ -227,6 +231,7 @@ internal static class Ruleset
         ("route_output", "type route hook output priority -150",
         [
             MarkReply,
+            .. UdpResponses.Renew,
             $"{ToRouted} {IsViaPeer} tcp flags & rst == rst meta mark set ct mark", // A reset for a closed socket lacks its mark.
         ]),
         ("input", "type filter hook input priority -10",
@@ -239,6 +244,7 @@ internal static class Ruleset
             $"iifname {Transit} drop",
             "iifname @internal meta l4proto != ipv6-icmp drop",
         ]),
+        ("after_nat_input", "type filter hook input priority 110", [$"meta l4proto udp jump {UdpResponses.RememberChain}"]),
         ("tunnel_input", null, ["iifname \"lo\" drop", "ct status dnat drop", "goto only_peers"]),
         ("only_peers", null, [.. IPFamily.Both.Select(static f => $"{f.Ip} saddr @peers{f} accept"), "counter drop"]),
         ("forward", "type filter hook forward priority -10",

@@ -17,6 +17,10 @@ internal static class TransitPlan
         yield return new Element("tunnel_ports", $"{path.Port}");
         yield return Ruleset.ClampMss(path.Mtu);
         yield return Ruleset.ReplySource(view.Host.RoutableAddresses.DistinctBy(static a => (a.Link, a.Address.AddressFamily)));
+        foreach (Chain chain in UdpResponses.Chains(view.Host))
+        {
+            yield return chain;
+        }
         foreach (string bridge in view.Host.EngineBridges)
         {
             yield return new Element("engine_bridges", Ruleset.Quoted(bridge));

@@ -1,8 +1,8 @@
 namespace Skep.Networking.Wanted;
 
 /// <summary>
-/// Remembers the UDP clients that reach a process or the relay through a peer while traffic is encrypted. A socket on the wildcard address
-/// may respond from another address than the request's. To conntrack, that is a new flow, which would take the default route. Pure.
+/// Remembers the UDP clients that reach a process or the relay through a peer while traffic is encrypted. A response that has lost its
+/// conntrack entry is a new flow, which would take the default route. Pure.
 /// </summary>
 internal static class UdpClients
 {

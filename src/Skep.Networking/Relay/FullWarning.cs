@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Skep.Networking.Relay;
 
-/// <summary>Logs that a port is at its limit, at most once a minute: each client that leaves makes room for one more.</summary>
+/// <summary>Logs that a port is at its limit, at most once a minute: it reaches the limit again after each client that leaves.</summary>
 internal sealed class FullWarning(int port, string protocol, int limit, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);

@@ -33,7 +33,7 @@ internal sealed class ManagerSession(
     /// <summary>Runs until something fails or it is cancelled; it always ends with an exception.</summary>
     /// <param name="request">The node's description, and the id of the previous session.</param>
     /// <param name="onMessage">Processes each session message, including the first.</param>
-    /// <param name="onRegistered">Called when the manager has accepted the node.</param>
+    /// <param name="onRegistered">Called when the manager has accepted the node, and all parts of the session have started.</param>
     /// <param name="beside">Starts what else runs during the session, such as logs. The first that ends, ends the session.</param>
     /// <param name="ct">Cancels the session.</param>
     public async Task RunAsync(
@@ -54,7 +54,6 @@ internal sealed class ManagerSession(
         Id = messages.Current.SessionId;
         await onMessage(messages.Current, ending.Token);
         SessionLog.Registered(logger, manager, Id);
-        onRegistered();
 
         Task[] parts =
         [
@@ -64,6 +63,9 @@ internal sealed class ManagerSession(
             ReportAsync(ending.Token),
             .. beside(ending.Token),
         ];
+
+        // A shutdown continues from here. It would not wait for the withdrawal of its tasks if the parts were not connected yet.
+        onRegistered();
         Task first = await Task.WhenAny(parts);
         await ending.CancelAsync();
         await Task.WhenAll(parts).ContinueWith(_ => { }, TaskScheduler.Default);

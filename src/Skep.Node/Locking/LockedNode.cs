@@ -29,6 +29,8 @@ internal static class LockedNode
     private const int MaxMessageBytes = 4 * 1024;
     private const int MaxConnections = 100;
 
+    private static readonly TimeSpan DisconnectTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>Serves until it receives the correct key.</summary>
     /// <param name="group">The group that may use it beside the owner; null for none.</param>
     /// <param name="open">Opens the key file with a key.</param>
@@ -38,29 +40,34 @@ internal static class LockedNode
         string controlSocket, string? group, Func<byte[], NodeKeyFile> open, ILoggerFactory logs, TimeProvider time, CancellationToken ct)
     {
         var attempts = new UnlockAttempts(open, time);
+        var service = new UnlockingService(attempts);
         using X509Certificate2 certificate = MakeCertificate(time);
-        await using WebApplication app = await StartAsync(controlSocket, group, attempts, certificate, logs, time);
+        await using WebApplication app = await StartAsync(controlSocket, group, service, certificate, logs, time);
         try
         {
-            return await attempts.Unlocked.WaitAsync(ct);
+            NodeKeyFile unlocked = await attempts.Unlocked.WaitAsync(ct);
+
+            // An HTTP/2 client sends a ping while it reads the response, and fails the call if the socket is closed by then.
+            await service.CallerDisconnected.WaitAsync(DisconnectTimeout, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ct.ThrowIfCancellationRequested();
+            return unlocked;
         }
         finally
         {
-            // Let the caller receive its response before the socket closes.
             using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
             await app.StopAsync(timeout.Token);
         }
     }
 
     private static async Task<WebApplication> StartAsync(
-        string controlSocket, string? group, UnlockAttempts attempts, X509Certificate2 certificate, ILoggerFactory logs, TimeProvider time)
+        string controlSocket, string? group, UnlockingService service, X509Certificate2 certificate, ILoggerFactory logs, TimeProvider time)
     {
         ControlSocketFile.Prepare(controlSocket);
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
         builder.Services.AddSingleton(logs);
         builder.Services.AddLogging();
         builder.Services.AddRoutingCore();
-        builder.Services.AddSingleton(new UnlockingService(attempts));
+        builder.Services.AddSingleton(service);
         builder.Services.AddGrpc(grpc => grpc.MaxReceiveMessageSize = MaxMessageBytes);
         builder.WebHost.UseSockets(static sockets => sockets.CreateBoundListenSocket = ControlSocketFile.BindOwnerOnly);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>

@@ -1,4 +1,6 @@
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
 using Skep.V1;
 
 namespace Skep.Node.Locking;
@@ -6,9 +8,14 @@ namespace Skep.Node.Locking;
 /// <summary>The one service of a locked manager.</summary>
 internal sealed class UnlockingService(UnlockAttempts attempts) : Unlocking.UnlockingBase
 {
+    private readonly TaskCompletionSource _callerDisconnected = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when a caller that has sent the correct key closes its connection.</summary>
+    public Task CallerDisconnected => _callerDisconnected.Task;
+
     public override Task<UnlockResponse> Unlock(UnlockRequest request, ServerCallContext context) => attempts.Try(request.Key) switch
     {
-        UnlockOutcome.Unlocked => Task.FromResult(new UnlockResponse()),
+        UnlockOutcome.Unlocked => Task.FromResult(Accept(context)),
         UnlockOutcome.WrongKey => throw Refusal(
             StatusCode.PermissionDenied,
             "wrong unlock key; the manager is still locked. If it was offline during a key rotation, "
@@ -19,4 +26,11 @@ internal sealed class UnlockingService(UnlockAttempts attempts) : Unlocking.Unlo
     };
 
     private static RpcException Refusal(StatusCode code, string message) => new(new Status(code, message));
+
+    private UnlockResponse Accept(ServerCallContext context)
+    {
+        IConnectionLifetimeFeature connection = context.GetHttpContext().Features.GetRequiredFeature<IConnectionLifetimeFeature>();
+        connection.ConnectionClosed.Register(() => _callerDisconnected.TrySetResult());
+        return new();
+    }
 }

@@ -87,9 +87,33 @@ public sealed class Locked_managers : IDisposable
 
         _clock.Advance(TimeSpan.FromSeconds(1));
         await unlocking.UnlockAsync(new() { Key = RightKey }, Call());
+        channel.Dispose();
 
         NodeKeyFile open = await waiting.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         Assert.NotNull(open.Read().DataKeys.Current);
+    }
+
+    [Fact]
+    public async Task The_socket_stays_open_for_the_caller_with_the_right_key_until_a_timeout()
+    {
+        Task<NodeKeyFile> waiting = LockedNode.WaitAsync(
+            Socket, null, Open, NullLoggerFactory.Instance, _clock, TestContext.Current.CancellationToken);
+        using GrpcChannel channel = Channel();
+        var unlocking = new Unlocking.UnlockingClient(channel);
+
+        for (int call = 0; call < 10; call++)
+        {
+            await unlocking.UnlockAsync(new() { Key = RightKey }, Call());
+        }
+
+        Assert.False(waiting.IsCompleted);
+        Task<NodeKeyFile> ending = waiting.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        while (!ending.IsCompleted)
+        {
+            _clock.Advance(TimeSpan.FromSeconds(1));
+            await Task.Yield();
+        }
+        Assert.False((await ending).IsLocked);
     }
 
     [Fact]

@@ -50,6 +50,18 @@ public sealed class Clients_of_a_partitioned_member
         Assert.Equal([(int)ErrorCode.NoAuth], Get(_group.ConnectReadOnly()));
     }
 
+    [Fact]
+    public void Are_disconnected_if_it_had_a_leader_between_two_ticks()
+    {
+        CutOff();
+        Connection client = _group.ConnectReadOnly();
+
+        _group.GroupStatus = _group.GroupStatus with { LeadersLost = _group.GroupStatus.LeadersLost + 1 };
+        _group.Tick(Member.TickMs);
+
+        Assert.Equal(ConnectionState.Closing, client.State);
+    }
+
     private void CutOff()
     {
         _group.GroupStatus = default;

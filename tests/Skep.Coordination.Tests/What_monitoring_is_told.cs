@@ -47,7 +47,7 @@ public sealed class What_monitoring_is_told
         Assert.Equal(("follower", "following - broadcast"), (told["zk_server_state"], told["zk_peer_state"]));
         Assert.Empty(told.Keys.Intersect(OfTheLeader));
 
-        _group.GroupStatus = new GroupStatus(0, 2, Leads: false, 3);
+        _group.GroupStatus = new GroupStatus(0, 2, Leads: false, 3, LeadersLost: 1);
         _group.Tick(200);
         Assert.Equal(("looking", "1"), (Ask()["zk_peer_state"], Ask()["zk_looking_count"]));
     }

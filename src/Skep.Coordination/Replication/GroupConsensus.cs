@@ -19,7 +19,9 @@ internal sealed class GroupConsensus(ulong memberId) : IConsensus
     }
 
     public GroupStatus GroupStatus => Group?.Status is { } status
-        ? new GroupStatus(status.LeaderId, status.Term, status.IsReady, status.Configuration.Voters.Count, Observes(status.Configuration))
+        ? new GroupStatus(
+            status.LeaderId, status.Term, status.IsReady, status.Configuration.Voters.Count, Observes(status.Configuration),
+            status.LeadersLost)
         : default;
 
     public Learners Learners => GroupStatus.Leads ? Volatile.Read(ref _learners) : Learners.None;

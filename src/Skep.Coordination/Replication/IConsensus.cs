@@ -5,7 +5,9 @@ namespace Skep.Coordination.Replication;
 /// <param name="Leads">Whether this member leads, and has applied all that was committed before it did.</param>
 /// <param name="Members">How many members vote.</param>
 /// <param name="Observes">Whether this member is in the group and does not vote.</param>
-internal readonly record struct GroupStatus(ulong LeaderId, ulong Term, bool Leads, int Members, bool Observes = false);
+/// <param name="LeadersLost">How often this member has lost its leader.</param>
+internal readonly record struct GroupStatus(
+    ulong LeaderId, ulong Term, bool Leads, int Members, bool Observes = false, long LeadersLost = 0);
 
 /// <summary>The other members as a leader sees them; none elsewhere.</summary>
 /// <param name="Connected">Those that respond.</param>

@@ -256,14 +256,14 @@ internal sealed class Member : IOutcomes
         {
             long nowMs = _options.NowMs();
             GroupStatus status = _consensus.GroupStatus;
-            if (status.LeaderId != 0 || _status.LeaderId != 0)
+            bool hadLeader = _status.LeaderId != 0 || status.LeadersLost != _status.LeadersLost;
+            if (status.LeaderId != 0 || hadLeader)
             {
                 // Also when the leader was lost since the last tick: an idle member's ticks are far apart.
                 _contact.LeaderKnown(nowMs);
             }
             if (status != _status)
             {
-                _stats.LeadersLost += status.LeaderId == 0 && _status.LeaderId != 0 ? 1 : 0;
                 _status = status;
                 _upkeep.LeaderChanged(nowMs);
                 _ensemble.LeaderChanged();

@@ -21,9 +21,6 @@ internal sealed class MemberStats
     /// <summary>Failed authentications.</summary>
     public long AuthFailures { get; set; }
 
-    /// <summary>How often the leader was lost.</summary>
-    public long LeadersLost { get; set; }
-
     /// <summary>Connections closed because of an oversized or malformed frame.</summary>
     public long BadFrames { get; set; }
 

@@ -23,7 +23,7 @@ internal static class NamedStats
             v, v.Connections.Sum(static c => c.HeldReads))),
         ("leader_uptime", "Milliseconds since this member became leader.", static v => OfLeader(v, v.LeadingMs)),
         ("uptime", "Milliseconds since this member started.", static v => v.UptimeMs),
-        ("looking_count", "Times this member lost its leader.", static v => v.Stats.LeadersLost),
+        ("looking_count", "Times this member lost its leader.", static v => v.GroupStatus.LeadersLost),
         ("avg_latency", "Average request latency in milliseconds.", static v => v.Stats.Latencies.AverageMs),
         ("max_latency", "Maximum request latency in milliseconds.", static v => v.Stats.Latencies.MaxMs),
         ("min_latency", "Minimum request latency in milliseconds.", static v => v.Stats.Latencies.MinMs),

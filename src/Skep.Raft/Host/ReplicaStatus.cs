@@ -31,6 +31,9 @@ public sealed record ReplicaStatus(
     /// <summary>Per member how many entries it lacks on its disk, as a leader knows it; empty elsewhere.</summary>
     public IReadOnlyDictionary<ulong, ulong> LagByMember { get; init; } = new Dictionary<ulong, ulong>();
 
+    /// <summary>How often this member has lost its leader. It shows a leader that came and went between two reads of the status.</summary>
+    public long LeadersLost { get; init; }
+
     /// <summary>The term of the last entry of its log.</summary>
     public ulong LastTerm { get; init; }
 

@@ -16,7 +16,7 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
     private volatile bool _hasEnded;
 
     /// <summary>The last published status.</summary>
-    public ReplicaStatus Status { get; private set; } = Read(core, applier.Applied);
+    public ReplicaStatus Status { get; private set; } = Read(core, applier.Applied, leadersLost: 0);
 
     /// <summary>Waits until the status meets a condition.</summary>
     /// <param name="completion">The group's completion, which faults with the error that stopped it.</param>
@@ -62,7 +62,8 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
             return;
         }
 
-        ReplicaStatus status = Read(core, applier.Applied);
+        bool hasLostLeader = Status.LeaderId != 0 && core.Leader == 0;
+        ReplicaStatus status = Read(core, applier.Applied, Status.LeadersLost + (hasLostLeader ? 1 : 0));
         if (status.AppliedIndex != Status.AppliedIndex || status.Term != Status.Term
             || status.Role != Status.Role || status.LeaderId != Status.LeaderId || status.IsReady != Status.IsReady
             || status.CommitIndex != Status.CommitIndex || status.LastIndex != Status.LastIndex
@@ -97,10 +98,11 @@ internal sealed class StatusBoard(RaftCore core, EntryApplier applier, Action? c
 
     private static bool IsReady(RaftCore core, ulong applied) => core.Role == Role.Leader && applied >= core.TermStart;
 
-    private static ReplicaStatus Read(RaftCore core, ulong applied) => new(
+    private static ReplicaStatus Read(RaftCore core, ulong applied, long leadersLost) => new(
         RoleOf(core.Role), core.Term, core.Leader, core.Configuration, core.LastIndex, core.Commit, applied)
     {
         IsReady = IsReady(core, applied),
+        LeadersLost = leadersLost,
         LastTerm = core.LastTerm,
         Abstaining = [.. core.Abstaining],
         LagByMember = core.Members.ToDictionary(static m => m.Key, m => core.LastIndex - Math.Min(core.LastIndex, m.Value.Match)),

@@ -102,12 +102,14 @@ public sealed class ReplicaGroupTests
         await using Members members = await Members.StartAsync(3);
         await members.ProposeAsync("before");
         Member old = await members.LeaderAsync();
+        long lostBefore = old.Group.Status.LeadersLost;
         members.Wire.Cut(old.Id);
         Task<ulong> lost = old.Group.ProposeAsync("lost"u8.ToArray());
 
         await members.ProposeAsync("after", without: old.Id);
         using var timeout = new CancellationTokenSource(Members.Timeout);
         await old.Group.WaitForAsync(static s => s.Role != ReplicaRole.Leader, timeout.Token);
+        Assert.InRange(old.Group.Status.LeadersLost, lostBefore + 1, long.MaxValue);
         await Assert.ThrowsAsync<NotLeaderException>(() => old.Group.ReadIndexAsync(timeout.Token));
         await Assert.ThrowsAsync<ProposalLostException>(() => lost.WaitAsync(Members.Timeout));
         await Assert.ThrowsAsync<NotLeaderException>(() => old.Group.ProposeAsync("refused"u8.ToArray(), timeout.Token));

@@ -41,6 +41,10 @@ public sealed class ServiceSeedTests(ITestOutputHelper output)
             + $"{readOnly} read-only sessions and {passed} removed containers in {Count} seeds: the storms leave too little to check");
     }
 
+    [Fact]
+    public void A_member_that_has_led_for_a_millisecond_does_not_count_as_partitioned() =>
+        Assert.True(ServiceSimulation.Run(82354772, new ServiceOptions()).Answers > 0);
+
     [Theory]
     [InlineData(1)]
     [InlineData(4)]

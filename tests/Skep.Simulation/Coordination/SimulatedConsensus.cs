@@ -112,7 +112,8 @@ internal sealed class SimulatedConsensus(World world, SimulatedNode node, Mistak
             core.Term,
             leads && node.Applied >= core.TermStart,
             core.Configuration.Voters.Count,
-            core.Configuration.Learners.Any(l => l.Id == node.Id));
+            core.Configuration.Learners.Any(l => l.Id == node.Id),
+            GroupStatus.LeadersLost + (GroupStatus.LeaderId != 0 && core.Leader == 0 ? 1 : 0));
         if (status != GroupStatus)
         {
             GroupStatus = status;

@@ -149,6 +149,7 @@ internal sealed partial class Replica
                 _leader = new PartitionLeader(self.Id, self.Epoch, state, _log.Epochs, End, settings, _clock());
                 _epochStart = End;
                 _leader.Sync(_log.Synced.Offset, _clock());
+                DeleteBefore(state.MinStartOffset);
                 Commit();
             }
             else if (state.Leader != PartitionState.NoLeader)

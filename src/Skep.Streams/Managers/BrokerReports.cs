@@ -164,7 +164,28 @@ internal sealed class BrokerReports
             election.Elect.MinNextOffset = 0;
         }
 
+        if (metadata.Level >= StreamsLevel.Fourth && !state.IsRecovering)
+        {
+            election.Elect.MinStartOffset = StartAfterSalvage(election.Elect.Longest, ReplicaLogs(metadata, topic, index), state);
+        }
+
         return election;
+    }
+
+    // A salvage may forget a deletion that the other suspect replicas remember. Any further replicas may have a diverged history.
+    private long StartAfterSalvage(BrokerEpoch elected, ReportedLog[] logs, PartitionState state)
+    {
+        LogEnd? electedLog = Array.Find(logs, log => log.Broker.Equals(elected))?.End;
+        bool hadCorruption = FaultsOf(elected.Broker)?.Any(
+            static fault => fault is { Kind: BrokerFault.Types.Kind.CorruptJournal, IsResolved: false }) == true;
+        if (electedLog is null || !(electedLog.IsStartUncertain || hadCorruption))
+        {
+            return 0;
+        }
+
+        long highestStart = logs.Where(log => state.Suspect.Contains(log.Broker.Broker) && !log.End.IsStartUncertain)
+            .Select(static log => log.End.StartOffset).DefaultIfEmpty().Max();
+        return Math.Min(highestStart, electedLog.EndOffset);
     }
 
     private bool HaveAllReported(StreamsMetadata metadata) =>

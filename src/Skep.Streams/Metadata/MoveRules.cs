@@ -86,7 +86,12 @@ internal static class MoveRules
                 return new Outcome(KafkaError.EligibleLeadersNotAvailable, "its replicas changed during the election; try again");
             }
 
-            state = state with { InSync = [longest.Broker], MinNextOffset = Math.Max(state.MinNextOffset, command.MinNextOffset) };
+            state = state with
+            {
+                InSync = [longest.Broker],
+                MinNextOffset = Math.Max(state.MinNextOffset, command.MinNextOffset),
+                MinStartOffset = Math.Max(state.MinStartOffset, command.MinStartOffset),
+            };
             state = PartitionMoves.Lead(state, longest.Broker);
 
             // The elected replica may be all that a move waits for. Managers of earlier levels do not check that.

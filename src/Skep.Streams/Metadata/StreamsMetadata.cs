@@ -252,6 +252,7 @@ internal sealed record StreamsMetadata
             Eligible = [.. info.Eligible],
             Suspect = [.. info.Suspect],
             MinNextOffset = info.MinNextOffset,
+            MinStartOffset = info.MinStartOffset,
             Recovered = [.. info.Recovered],
         };
         if (info.Index == partitions.Count)

@@ -48,6 +48,7 @@ internal sealed record Topic(Guid Id, string Name, TopicSettings Settings, Immut
             Eligible = { state.Eligible },
             Suspect = { state.Suspect },
             MinNextOffset = state.MinNextOffset,
+            MinStartOffset = state.MinStartOffset,
             Recovered = { state.IsRecovering ? state.Recovered : [] },
         },
     };

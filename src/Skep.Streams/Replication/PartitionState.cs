@@ -20,6 +20,9 @@ public sealed record PartitionState(
     /// <summary>No new record gets a lower offset. Lower ones may have been lost records', and consumers may have stored them.</summary>
     public long MinNextOffset { get; init; }
 
+    /// <summary>The records before it were deleted, even if a salvaged log has them. Each new leader deletes them again.</summary>
+    public long MinStartOffset { get; init; }
+
     /// <summary>The target replicas of a move, the preferred leader first. Empty if there is no move.</summary>
     public ImmutableArray<int> Target { get; init; } = [];
 

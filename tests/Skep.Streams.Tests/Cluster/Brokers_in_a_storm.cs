@@ -31,6 +31,9 @@ public sealed class Brokers_in_a_storm
         SimulatedCluster.Run(seed: 79580826, brokers: 4, Run);
 
     [Fact]
+    public void Keep_a_deletion_that_the_longest_log_forgot_in_a_salvage() => SimulatedCluster.Run(seed: 42011059, brokers: 4, Run);
+
+    [Fact]
     public void Do_the_same_with_the_same_seed()
     {
         var logs = new List<string>();

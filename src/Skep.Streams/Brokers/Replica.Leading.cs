@@ -47,9 +47,8 @@ internal sealed partial class Replica
 
             // A follower that still has deleted records does not join the in-sync replicas.
             bool hasDeleted = request.LogStart >= Start;
-            ReplicaResponse response = hasDeleted || leader.State.InSync.Contains(request.Broker)
-                ? leader.Fetch(request, _clock())
-                : leader.Respond(request);
+            bool countsAsProgress = (hasDeleted && !SkipsFirstRecords(leader, request)) || leader.State.InSync.Contains(request.Broker);
+            ReplicaResponse response = countsAsProgress ? leader.Fetch(request, _clock()) : Respond(leader, request);
             if (response.Result == ReplicaResult.Records)
             {
                 _followerStarts[request.Broker] = request.LogStart;
@@ -106,7 +105,7 @@ internal sealed partial class Replica
                 return null;
             }
 
-            ReplicaResponse result = leader.Respond(request);
+            ReplicaResponse result = Respond(leader, request);
             response = new LeaderResponse(
                 result.HighWatermark < HighWatermark ? result with { HighWatermark = HighWatermark } : result, Start, HasMore: false)
             {
@@ -136,6 +135,20 @@ internal sealed partial class Replica
         length = Read(reading, buffer, request.WantsVerification, out long next);
         return response with { HasMore = next < reading.Limit };
     }
+
+    private ReplicaResponse Respond(PartitionLeader leader, ReplicaRequest request)
+    {
+        ReplicaResponse response = leader.Respond(request);
+        return response.Result != ReplicaResult.OtherEpoch && SkipsFirstRecords(leader, request)
+            ? response with { Result = ReplicaResult.Diverges, Epoch = EpochHistory.None, EpochEnd = Start }
+            : response;
+    }
+
+    // An empty log has no epoch to prove that the records it deleted were this log's: an unclean election may have reused their offsets.
+    // It starts over, unless it may be elected or its progress has been counted.
+    private bool SkipsFirstRecords(PartitionLeader leader, ReplicaRequest request) =>
+        request.LastEpoch == EpochHistory.None && request.End > Start && !_followerStarts.ContainsKey(request.Broker)
+        && !leader.State.InSync.Contains(request.Broker) && !leader.State.Eligible.Contains(request.Broker);
 
     // If a follower of Skep 0.2.0 led with a placeholder, consumers would skip records that another replica has.
     private bool AwaitsRepair(ReplicaRequest request) =>

@@ -136,6 +136,44 @@ public sealed class Brokers_that_are_away
         Assert.Equal(partition.End, partition.ConsumeAll());
     });
 
+    // Until the upgrade from 0.3.0 is finalized, the elected leader skips no offsets.
+    [Theory]
+    [InlineData(3)]
+    [InlineData(40)]
+    public void One_that_had_deleted_the_offsets_that_an_unclean_leader_reuses_copies_their_new_records(int newBatches) =>
+        SimulatedCluster.ForSeeds(Seeds, 3, cluster =>
+        {
+            ModelPartition partition = cluster.Create([1, 2, 3], ("min.insync.replicas", "1"));
+            partition.Write(2);
+            long commonEnd = partition.End;
+            cluster[2].Stop();
+            cluster[3].Stop();
+            partition.Write(20);
+            partition.AtALeader(static leader => leader.Delete(leader.End));
+            cluster[3].Start();
+            cluster.Until("it has an empty log in sync", () => partition.State.InSync.Contains(3));
+            cluster[3].Stop();
+            cluster[1].Kill();
+            cluster.Until("it is offline", () => partition.State.Leader == PartitionState.NoLeader);
+
+            cluster[2].Start();
+            cluster.Scheduler.Run(2);
+            StreamsMetadata now = cluster.Managers.Metadata;
+            StreamsCommand election = cluster.Managers.Leader.Service.Reports.ElectLongest(now, now.Find(partition.Id.Topic)!, 0)!;
+            election.Elect.MinNextOffset = 0;
+            cluster.Managers.Propose(election);
+            partition.Lose(commonEnd, long.MaxValue);
+            partition.Write(newBatches, withinSeconds: 60);
+            cluster[3].Start();
+            partition.Move(3, 2);
+            cluster.Until("it replaces the dead broker", () => partition.State.Replicas is [3, 2]);
+            cluster[2].Stop();
+            cluster.Until("it leads", () => partition.State.Leader == 3);
+            cluster[2].Start();
+
+            partition.CheckAllReplicas();
+        });
+
     [Fact]
     public void An_unclean_election_does_not_leave_out_a_live_broker_with_later_records() => SimulatedCluster.ForSeeds(3, 2, cluster =>
     {

@@ -200,12 +200,22 @@ public sealed class Encryption_without_its_rules
             await c[1].Machine.RunAsync($"{fault}; kill -CONT {processes}");
             await Task.WhenAll(servers.Select(server => c.UntilAsync("the server responds", async () => await server.UnreadAsync() == 0)));
             await check(tap);
-            c[1].Daemon.Start();
+            await StartDaemonAsync(c);
         }
         finally
         {
             clients.ForEach(static client => client.Dispose());
         }
+    }
+
+    // The old table may still serve requests, but the node forgets their clients when the daemon replaces it.
+    private static async Task StartDaemonAsync(LanCluster c)
+    {
+        Task<string> TableHandleAsync() =>
+            c[1].Machine.RunAsync("nft --handle --terse list ruleset | sed -n 's/^table inet skep { # handle //p'");
+        string before = await TableHandleAsync();
+        c[1].Daemon.Start();
+        await c.UntilAsync("the daemon replaces its table", async () => await TableHandleAsync() is { Length: > 0 } now && now != before);
     }
 
     private static async Task<Socket> SendRequestAsync(LanCluster c, Server server, SocketType type)

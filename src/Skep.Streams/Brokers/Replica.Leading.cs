@@ -145,10 +145,8 @@ internal sealed partial class Replica
     }
 
     // An empty log has no epoch to prove that the records it deleted were this log's: an unclean election may have reused their offsets.
-    // It starts over, unless it may be elected or its progress has been counted.
     private bool SkipsFirstRecords(PartitionLeader leader, ReplicaRequest request) =>
-        request.LastEpoch == EpochHistory.None && request.End > Start && !_followerStarts.ContainsKey(request.Broker)
-        && !leader.State.InSync.Contains(request.Broker) && !leader.State.Eligible.Contains(request.Broker);
+        request.LastEpoch == EpochHistory.None && request.End > Start && !leader.ReliesOn(request.Broker, request.BrokerEpoch);
 
     // If a follower of Skep 0.2.0 led with a placeholder, consumers would skip records that another replica has.
     private bool AwaitsRepair(ReplicaRequest request) =>

@@ -158,6 +158,11 @@ public sealed class PartitionLeader
     internal bool WaitsFor(int replica, TimeSpan now) =>
         State.InSync.Contains(replica) || _proposed.Contains(replica) || IsComing(_followers[replica], now);
 
+    /// <summary>Whether a follower must keep its log's end, because it may be elected, or its progress has been counted.</summary>
+    internal bool ReliesOn(int replica, long brokerEpoch) =>
+        State.InSync.Contains(replica) || State.Eligible.Contains(replica) || State.Suspect.Contains(replica)
+        || _followers.GetValueOrDefault(replica)?.BrokerEpoch == brokerEpoch;
+
     // The in-sync replicas to hand the partition to; none if this broker is to keep it.
     private ImmutableArray<int> Successors(ImmutableArray<int> wanted)
     {

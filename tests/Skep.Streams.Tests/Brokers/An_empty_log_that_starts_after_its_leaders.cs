@@ -1,3 +1,5 @@
+using Skep.Streams.Replication;
+
 namespace Skep.Streams.Tests.Brokers;
 
 /// <summary>The leader has two records. Broker 3 has none and no epoch, and starts after them.</summary>
@@ -30,6 +32,17 @@ public sealed class An_empty_log_that_starts_after_its_leaders
     }
 
     [Fact]
+    public void Is_checked_again_after_a_restart_in_the_same_leader_epoch()
+    {
+        _partition.Miss(3);
+
+        _partition.Return(3);
+        _partition.Settle();
+
+        Assert.Equal((0, 2), (_partition[3].Start, _partition[3].End));
+    }
+
+    [Fact]
     public void Keeps_its_end_while_it_is_in_sync()
     {
         _partition.Miss(1);
@@ -53,5 +66,16 @@ public sealed class An_empty_log_that_starts_after_its_leaders
         _partition.Wait(2);
 
         Assert.Equal((2, 2), (_partition[3].Start, _partition[3].End));
+    }
+
+    [Fact]
+    public void Is_relied_on_while_it_is_eligible_or_suspect()
+    {
+        PartitionState created = PartitionDecisions.Create([1, 2, 3, 4], static _ => true);
+        PartitionState state = created with { InSync = [1], Eligible = [2], Suspect = [3] };
+
+        var leader = new PartitionLeader(1, 1, state, new EpochHistory(), 0, new ReplicationSettings(2, TimeSpan.FromSeconds(8)), default);
+
+        Assert.Equal([2, 3], state.Replicas[1..].Where(replica => leader.ReliesOn(replica, brokerEpoch: 1)));
     }
 }

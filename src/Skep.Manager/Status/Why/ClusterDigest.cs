@@ -65,6 +65,10 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
         }
     }
 
+    // Of the records that are stored by a service's ID, and on which its digest depends.
+    private static string? ServiceIdOf(Resource record) => ServiceFailures.Stored.KeyOf(record) ?? RouteOutages.Stored.KeyOf(record)
+        ?? JobSchedules.Stored.KeyOf(record) ?? ServiceData.Stored.KeyOf(record);
+
     private ServiceDigest AddUp(Service service, ServiceExplainer explainer)
     {
         if (service.Spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob)
@@ -136,16 +140,17 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
                 _nodes.Remove(nodeId);
                 _reservations = null;
                 break;
-            case Resource resource when (ServiceFailures.Stored.KeyOf(resource) ?? RouteOutages.Stored.KeyOf(resource)) is { } serviceId:
+            case Resource resource when ServiceIdOf(resource) is { } serviceId:
                 _services.Remove(serviceId);
                 break;
-            case Resource resource when JobSchedules.Stored.KeyOf(resource) is { } jobId:
-                _services.Remove(jobId);
+            case Resource resource when StoredVolumes.Kind.KeyOf(resource) is not null:
+                ForgetServicesNearVolume(resource);
+                ForgetServicesNearVolume(change.Old as Resource);
                 break;
             case Node node:
                 if (LostTasks.IsDown(node) != LostTasks.IsDown(change.Old as Node))
                 {
-                    ForgetServicesOn(node);
+                    ForgetServicesOn(node.Id);
                 }
                 _nodes.Remove(node.Id);
                 _nodeIds = change.Kind == StoreChangeKind.Update ? _nodeIds : null;
@@ -158,10 +163,22 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
         }
     }
 
-    // A task that has left the store since then has a commit of its own.
-    private void ForgetServicesOn(Node node)
+    // A fault of a copy makes the tasks on its node wait, without a change to them.
+    private void ForgetServicesNearVolume(Resource? record)
     {
-        foreach (SwarmTask task in store.Read(view => view.TasksByNode(node.Id).ToArray()))
+        if (record is not null && StoredVolumes.Kind.Read(record) is { Value: var volume })
+        {
+            foreach (string nodeId in volume.Copies.Select(static copy => copy.NodeId))
+            {
+                ForgetServicesOn(nodeId);
+            }
+        }
+    }
+
+    // A task that has left the store since then has a commit of its own.
+    private void ForgetServicesOn(string nodeId)
+    {
+        foreach (SwarmTask task in store.Read(view => view.TasksByNode(nodeId).ToArray()))
         {
             _services.Remove(task.ServiceId);
         }

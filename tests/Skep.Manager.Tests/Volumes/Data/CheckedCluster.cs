@@ -111,9 +111,20 @@ public abstract class CheckedCluster : OperationCluster
             recorder.StepAsync(default).GetAwaiter().GetResult();
             Cluster.Time.Advance(second == seconds / 2 ? skipped : TimeSpan.Zero);
             Run(1);
+            AssertCachedStatesAreCurrent();
             eachSecond?.Invoke();
         }
         return [.. log.All().Select(static stored => stored.Incident).Where(static incident => incident.EndedAt is null)];
+    }
+
+    /// <summary>Lists and incidents take the state of a service from a cache, while <c>why</c> computes it.</summary>
+    protected void AssertCachedStatesAreCurrent()
+    {
+        var explainer = new ServiceExplainer(Digest.Snapshot());
+        foreach (ServiceDigest cached in Digest.Services(static _ => true))
+        {
+            Assert.Equal((cached.Name, explainer.Digest(cached.Service).State), (cached.Name, cached.State));
+        }
     }
 
     protected NodeLoss PreviewDrain(string node) =>
@@ -220,6 +231,7 @@ public abstract class CheckedCluster : OperationCluster
         {
             Assert.Fail($"a directory has two writers\n{Cluster.Describe()}");
         }
+        AssertCachedStatesAreCurrent();
     }
 
     private bool MayEnter(SwarmTask task, TaskState next)

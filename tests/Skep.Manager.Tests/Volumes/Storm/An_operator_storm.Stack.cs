@@ -28,6 +28,7 @@ public sealed partial class An_operator_storm
     [InlineData(89791879)] // restores the cluster after a directory was restored to another node, and written there
     [InlineData(70783664)] // restores the stack to a node that has an incomplete copy from a failed move
     [InlineData(24854209)] // restores a renamed service's directory to another node, and deploys before that service is pruned
+    [InlineData(19697867)] // restores the cluster, and then finds a directory missing for which a task already waits
     public Task Loses_no_write_when_the_stack_is_rolled_back_stopped_backed_up_and_restored(int seed) => RunAsync(() =>
     {
         EnableStackBackups();

@@ -116,6 +116,7 @@ public sealed partial class An_operator_storm : AgentCluster
         string disks = string.Join(' ', Disks.Data.Select(static d => $"{d.Key.Node}:{string.Concat(d.Key.Volume.Take(14))}={d.Value}"));
         TestContext.Current.TestOutputHelper?.WriteLine($"{Cluster.Now:mm:ss.f} {choice.Method.Name}; {disks}");
         choice();
+        AssertCachedStatesAreCurrent();
     }
 
     private string AnyNode() => Nodes[_random.Next(Nodes.Length)];

@@ -148,7 +148,7 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
                 ForgetServicesNearVolume(change.Old as Resource);
                 break;
             case Node node:
-                if (LostTasks.IsDown(node) != LostTasks.IsDown(change.Old as Node))
+                if (NodeChanges.MatterToPlacedTasks(change.Kind, node, change.Old as Node))
                 {
                     ForgetServicesOn(node.Id);
                 }

@@ -28,7 +28,10 @@ public sealed class Quotas_are_as_zookeepers
         tree.OpenSession(client.SessionId, [], new SessionClaim(1, 40_000, []), 1);
         var random = new Random(seed);
         int refused = 0;
-        for (int i = 0; i < 2_000; i++)
+
+        // Some seeds need more steps to exceed the quotas often enough.
+        const int MinSteps = 2_000, MaxSteps = 20_000, MinRefused = 50;
+        for (int i = 0; i < MinSteps || (refused < MinRefused && i < MaxSteps); i++)
         {
             MultiOp op = Any(random);
             ReplyHeader header = (op.Type switch
@@ -48,7 +51,7 @@ public sealed class Quotas_are_as_zookeepers
                 Assert.Fail($"seed {seed}, step {i}: {op}: {difference}");
             }
         }
-        Assert.InRange(refused, 50, 1_500);
+        Assert.InRange(refused, MinRefused, 1_500);
     }
 
     private static MultiOp Any(Random random)

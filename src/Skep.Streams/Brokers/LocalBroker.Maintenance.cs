@@ -10,18 +10,20 @@ namespace Skep.Streams.Brokers;
 /// <summary>The broker's periodic work: timeouts, retention, free space, repairs, and its report to the managers.</summary>
 internal sealed partial class LocalBroker
 {
+    public static readonly TimeSpan RetentionPeriod = TimeSpan.FromSeconds(30);
+
     private const int MaxReportedSizes = 1000;
     private static readonly TimeSpan TickPeriod = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RebuildPeriod = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan DiskPeriod = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxTickTime = TimeSpan.FromSeconds(8);
-    private static readonly TimeSpan RetentionPeriod = TimeSpan.FromSeconds(30);
 
     private readonly ITimer[] _timers;
     private readonly RangeRepair _repair;
     private readonly CancellationTokenSource _stopping = new();
     private HashSet<FaultKey> _refusals = [];
+    private HashSet<FaultKey> _missingFirstRecords = [];
     private volatile bool _isReportDue;
     private (int Version, TimeSpan Time) _reported;
     private TimeSpan _lastRetention;
@@ -223,6 +225,7 @@ internal sealed partial class LocalBroker
         _directory.Space.Refresh();
         _directory.CheckpointIfDue();
         NoteProgress();
+        NoteMissingFirstRecords();
         ApplyRetention();
         _directory.Journal.EndFile();
     }
@@ -275,6 +278,34 @@ internal sealed partial class LocalBroker
         }
 
         _refusals = refusals;
+    }
+
+    private void NoteMissingFirstRecords()
+    {
+        var faults = new HashSet<FaultKey>();
+        foreach ((_, Replica replica) in _replicas)
+        {
+            if (replica.MissingFirstRecords is var (from, to))
+            {
+                var fault = new FaultKey(Kind.MissingFirstRecords, replica.Id, from, to);
+                faults.Add(fault);
+                Faults.Raise(fault, "its log starts after the leader's");
+            }
+        }
+
+        foreach (FaultKey over in _missingFirstRecords.Except(faults))
+        {
+            Faults.Resolve(over, Find(over.Partition!.Value) switch
+            {
+                null => "this broker no longer has the replica",
+                { Leads: true } => "it has become the leader, so they were deleted",
+                { } replica when replica.Start <= over.From => "it copies the log again",
+                { MissingFirstRecords: null } => "the leader has deleted them",
+                _ => null,
+            });
+        }
+
+        _missingFirstRecords = faults;
     }
 
     // The managers send replicas where there is space, and show the sizes of topics. The largest partitions matter most for both.

@@ -32,6 +32,9 @@ internal sealed partial class Replica
     private static readonly TimeSpan OtherEpochPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(1);
 
+    // A previous leader may have applied retention that the present one has yet to apply.
+    private static readonly TimeSpan MaxTimeWithLaterStart = 2 * LocalBroker.RetentionPeriod;
+
     private ILeaderLink? _toLeader;
     private long _leaderWatermark;
     private bool _isUsed;
@@ -40,11 +43,28 @@ internal sealed partial class Replica
     private bool _isMatched;
     private bool _wantsVerification;
 
+    // Since when this log starts after the leader's, and where that one starts.
+    private (TimeSpan Since, long LeaderStart)? _laterStart;
+
     /// <summary>The committed records that this replica lacks, according to its leader's last response.</summary>
     public long Lag => Math.Max(0, _leaderWatermark - End);
 
     /// <summary>Why this follower keeps refusing its leader's records; null if it does not.</summary>
     public string? Refusal { get; private set; }
+
+    /// <summary>The offsets before this log's start that the leader has kept for a while; null if there are none.</summary>
+    public (long From, long To)? MissingFirstRecords
+    {
+        get
+        {
+            lock (_log.Gate)
+            {
+                return _laterStart is var (since, leaderStart) && leaderStart < Start && _clock() - since >= MaxTimeWithLaterStart
+                    ? (leaderStart, Start)
+                    : null;
+            }
+        }
+    }
 
     /// <summary>Follows the leader over a connection.</summary>
     public void Follow(ILeaderLink? link)
@@ -125,6 +145,7 @@ internal sealed partial class Replica
 
             (_isMatched, _leaderWatermark) = (true, response.HighWatermark);
             _log.Delete(leader.LogStart);
+            _laterStart = Start > leader.LogStart ? (_laterStart?.Since ?? _clock(), leader.LogStart) : null;
             TimeSpan? pause = !records.IsEmpty ? Store(leader, records) : leader.HasMore && IsOutOfSpace ? RefusalPause : null;
             _log.Commit(response.HighWatermark);
             NotePurging(leader.PurgeableBefore, leader.PurgedBefore);

@@ -147,7 +147,7 @@ internal sealed partial class Replica
             {
                 var settings = new ReplicationSettings(topic.MinInSync(Id.Index), MaxLag);
                 _leader = new PartitionLeader(self.Id, self.Epoch, state, _log.Epochs, End, settings, _clock());
-                _epochStart = End;
+                (_epochStart, _laterStart) = (End, null);
                 _leader.Sync(_log.Synced.Offset, _clock());
                 DeleteBefore(state.MinStartOffset);
                 Commit();

@@ -57,6 +57,10 @@ internal static class FaultTexts
             Kind.UnreachableLeader => (
                 $"it cannot replicate from broker {fault.Peer}",
                 $"Check that it can reach the --streams-peers address of broker {fault.Peer}."),
+            Kind.MissingFirstRecords => (
+                $"{offsets} are missing at the start of its replica",
+                "If it becomes the leader, the other replicas delete them too. To keep them, remove this broker from the partition and "
+                + "add it again (swarmctl streams reassign), with the current leader first."),
             Kind.CompactionFailed => (
                 $"it cannot compact {partition}", "The replica keeps its records and grows until compaction works; the broker retries."),
             Kind.MirrorStalled => (

@@ -19,9 +19,10 @@ internal sealed class DataRecovery
     {
         _context = context;
         ILookup<PartitionId?, string> files = context.Disk.List().ToLookup(LogSegment.PartitionOf);
+        bool isOfEarlierRelease = false;
         if (context.Disk.ReadMetadata(PartitionsFile, out bool isCorrupt) is { } list)
         {
-            (long first, bool hasJournal) = ReadList(list);
+            (long first, bool hasJournal, isOfEarlierRelease) = ReadList(list);
             NextJournal = JournalReader.Read(context.Disk, first, hasJournal, Replay, Note);
         }
         else
@@ -46,6 +47,9 @@ internal sealed class DataRecovery
             {
                 Note(DataCorruption.Certain, $"recently written segments were corrupt or missing, among the files {log.Id}.*");
             }
+
+            // Skep 0.3.0 could take the loss of a log's first records for a deletion.
+            log.IsStartUncertain |= isOfEarlierRelease && log.Start > 0;
         }
     }
 
@@ -83,6 +87,9 @@ internal sealed class DataRecovery
         writer.Boolean(hasJournal);
         additions.Written.Span.CopyTo(writer.Room(additions.Length));
         thirdLevel.Written.Span.CopyTo(writer.Room(thirdLevel.Length));
+
+        // Skep 0.3.0 reads up to here. The next field says that each log's entry tells whether its start is uncertain.
+        writer.Boolean(true);
         return writer;
     }
 
@@ -101,7 +108,7 @@ internal sealed class DataRecovery
         }
     }
 
-    private (long Journal, bool HasJournal) ReadList(ReadOnlyMemory<byte> content)
+    private (long Journal, bool HasJournal, bool IsOfEarlierRelease) ReadList(ReadOnlyMemory<byte> content)
     {
         var reader = new KafkaReader(content);
         long journal = reader.Int64();
@@ -114,7 +121,7 @@ internal sealed class DataRecovery
 
         if (reader.Left == 0)
         {
-            return (journal, false);
+            return (journal, HasJournal: false, IsOfEarlierRelease: true);
         }
 
         bool hasJournal = reader.Boolean();
@@ -128,7 +135,7 @@ internal sealed class DataRecovery
             log.ReadThirdLevel(ref reader);
         }
 
-        return (journal, hasJournal);
+        return (journal, hasJournal, IsOfEarlierRelease: reader.Left == 0);
     }
 
     private void Replay(JournalEntry entry, ReadOnlyMemory<byte> data)

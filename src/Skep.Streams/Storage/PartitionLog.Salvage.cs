@@ -5,7 +5,10 @@ namespace Skep.Streams.Storage;
 /// <summary>Recovers records from the segment files when the journal or the partition list is corrupt.</summary>
 internal sealed partial class PartitionLog
 {
-    /// <summary>Whether a salvage took the first file that it found for the start. Earlier ones may be lost, not deleted.</summary>
+    /// <summary>
+    /// Whether the records before the start may be lost, not deleted: a salvage took the first file that it found for the start, or an
+    /// earlier release wrote the log.
+    /// </summary>
     public bool IsStartUncertain { get; set; }
 
     // Adopts the records that the files have after the log's end.

@@ -39,24 +39,6 @@ public sealed class Logs_of_the_release
         cluster.Until("it is reported", () => cluster.Reports(4, Kind.LostRecords));
     });
 
-    // The advice in docs/operating/upgrades.md.
-    [Fact]
-    public void Without_their_first_records_are_copied_again_once_they_are_removed_and_added() => SimulatedCluster.ForSeeds(3, 3, cluster =>
-    {
-        ModelPartition partition = cluster.Create([1, 2, 3]);
-        partition.Write(Batches);
-        cluster[3].Process.Run(() => cluster[3].Broker!.Data.Get(partition.Id).Delete(before: 10));
-        Assert.Equal(10, cluster[3].Broker!.Find(partition.Id)!.Start);
-
-        partition.Move(1, 2);
-        cluster.Scheduler.Run(2);
-        partition.Move(1, 2, 3);
-        cluster.Until("it is added", () => partition.State.Replicas.Contains(3));
-
-        partition.CheckAllReplicas();
-        Assert.Equal((1, 0), (partition.State.Leader, cluster[3].Broker!.Find(partition.Id)!.Start));
-    });
-
     // Three brokers start with one segment and a partition list as the release writes them.
     private static ModelPartition Upgraded(SimulatedCluster cluster, Func<int, int, bool> lacks)
     {

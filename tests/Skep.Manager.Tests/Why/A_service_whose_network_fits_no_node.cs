@@ -101,6 +101,19 @@ public sealed class A_service_whose_network_fits_no_node : IDisposable
     }
 
     [Fact]
+    public async Task Is_listed_as_waiting_if_it_is_global_and_was_first_listed_before_the_scheduler_ran()
+    {
+        UseOnEngine();
+        (_spec.Global, _spec.Task.Placement) = (new(), new() { Constraints = { "node.id==skep" } });
+        await _cluster.CreateService(_spec);
+        _why.Digest.Services(static _ => true);
+
+        _fleet.Set(_cluster.Store.Read(SchedulerCore.From).Fleet);
+
+        Assert.Equal(ServiceRow.Types.State.Waiting, Assert.Single(_why.Digest.Services(static _ => true)).State);
+    }
+
+    [Fact]
     public async Task Is_tried_on_one_kind_of_node_also_if_the_network_is_only_planned()
     {
         _cluster.Add(A.Engine("engine"));

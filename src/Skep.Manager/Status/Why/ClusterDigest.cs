@@ -71,11 +71,17 @@ internal sealed class ClusterDigest(ClusterStore store, WaitingTasks waiting, Sh
 
     private ServiceDigest AddUp(Service service, ServiceExplainer explainer)
     {
+        ServiceDigest digest = explainer.Digest(service);
         if (service.Spec.ModeCase is ServiceSpec.ModeOneofCase.Global or ServiceSpec.ModeOneofCase.GlobalJob)
         {
+            // Whether a node is eligible then depends on where its networks are in use, which only the scheduler knows.
+            if (digest.Count.DesiredTasks == 0 && service.Spec.Task?.Networks.Count > 0)
+            {
+                return digest;
+            }
             _global.Add(service.Id);
         }
-        return _services[service.Id] = explainer.Digest(service);
+        return _services[service.Id] = digest;
     }
 
     private NodeState? AddUp(string nodeId)

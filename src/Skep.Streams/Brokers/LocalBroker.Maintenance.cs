@@ -287,10 +287,13 @@ internal sealed partial class LocalBroker
         {
             if (replica.MissingFirstRecords is var (from, to))
             {
-                var fault = new FaultKey(Kind.MissingFirstRecords, replica.Id, from, to);
-                faults.Add(fault);
-                Faults.Raise(fault, "its log starts after the leader's");
+                faults.Add(new FaultKey(Kind.MissingFirstRecords, replica.Id, from, to));
             }
+        }
+
+        foreach (FaultKey found in faults.Except(_missingFirstRecords))
+        {
+            Faults.Raise(found, "its log starts after the leader's");
         }
 
         foreach (FaultKey over in _missingFirstRecords.Except(faults))

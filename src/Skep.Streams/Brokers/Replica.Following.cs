@@ -125,6 +125,7 @@ internal sealed partial class Replica
             {
                 // The leader has deleted the records that this replica needs next.
                 _log.Restart(leader.LogStart);
+                _laterStart = null;
                 return null;
             }
 
@@ -135,8 +136,8 @@ internal sealed partial class Replica
             }
 
             // As a leader, it would make the others delete the records before its start.
-            bool lacksFirstRecords = _log.IsStartUncertain && Start > leader.LogStart;
-            _log.IsStartUncertain = false;
+            bool lacksFirstRecords = _log.MayLackFirstRecords && Start > leader.LogStart;
+            _log.AcceptStart();
             if (lacksFirstRecords || MayMissTombstones(leader))
             {
                 _log.Restart(leader.LogStart);

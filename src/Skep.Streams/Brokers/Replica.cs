@@ -114,7 +114,7 @@ internal sealed partial class Replica
             if (state.InSync.Contains(self.Id) || state.Eligible.Contains(self.Id))
             {
                 // Others rely on this log now, so it must never start over. If it leads, the followers adopt its start.
-                _log.IsStartUncertain = false;
+                _log.AcceptStart();
             }
 
             if (!isOtherEpoch)
@@ -297,6 +297,9 @@ internal sealed partial class Replica
         _followerStarts.Clear();
         _fullFollowers.Clear();
         (_lastFetches, IsIsolated) = (null, false);
+
+        // Time without a leader proves nothing about the log's start. What is reported already stays reported.
+        _laterStart = MissingFirstRecords is null ? null : _laterStart;
         EndWaits(error);
     }
 

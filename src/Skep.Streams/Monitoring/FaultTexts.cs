@@ -60,7 +60,7 @@ internal static class FaultTexts
             Kind.MissingFirstRecords => (
                 $"{offsets} are missing at the start of its replica",
                 "If it becomes the leader, the other replicas delete them too. To keep them, remove this broker from the partition and "
-                + "add it again (swarmctl streams reassign), with the current leader first."),
+                + "add it again (swarmctl streams reassign), with the current leader first. If you deleted them, repeat the deletion."),
             Kind.CompactionFailed => (
                 $"it cannot compact {partition}", "The replica keeps its records and grows until compaction works; the broker retries."),
             Kind.MirrorStalled => (

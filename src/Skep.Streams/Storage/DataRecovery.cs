@@ -13,16 +13,18 @@ internal sealed class DataRecovery
     private readonly LogContext _context;
     private readonly HashSet<PartitionId> _gone = [];
 
+    // Whether Skep 0.3.0 wrote the partition list. A leader of 0.2.0 would not respond to the check of an idle log's start.
+    private bool _needsStartCheck;
+
     /// <param name="hasServed">Whether a broker has served with it, so that there must be a partition list.</param>
     /// <exception cref="InvalidDataException">The directory was written in a later format.</exception>
     public DataRecovery(LogContext context, bool hasServed)
     {
         _context = context;
         ILookup<PartitionId?, string> files = context.Disk.List().ToLookup(LogSegment.PartitionOf);
-        bool isOfEarlierRelease = false;
         if (context.Disk.ReadMetadata(PartitionsFile, out bool isCorrupt) is { } list)
         {
-            (long first, bool hasJournal, isOfEarlierRelease) = ReadList(list);
+            (long first, bool hasJournal) = ReadList(list);
             NextJournal = JournalReader.Read(context.Disk, first, hasJournal, Replay, Note);
         }
         else
@@ -48,8 +50,7 @@ internal sealed class DataRecovery
                 Note(DataCorruption.Certain, $"recently written segments were corrupt or missing, among the files {log.Id}.*");
             }
 
-            // Skep 0.3.0 could take the loss of a log's first records for a deletion.
-            log.IsStartUncertain |= isOfEarlierRelease && log.Start > 0;
+            log.IsStartUnchecked |= _needsStartCheck && log.Start > 0;
         }
     }
 
@@ -70,7 +71,7 @@ internal sealed class DataRecovery
     public static KafkaWriter WriteList(PartitionLog[] logs, long journal, bool hasJournal, out List<string> abortedFiles)
     {
         abortedFiles = [];
-        KafkaWriter writer = new(), additions = new(), thirdLevel = new();
+        KafkaWriter writer = new(), additions = new(), thirdLevel = new(), uncheckedStarts = new();
         writer.Int64(journal);
         writer.Int32(logs.Length);
         foreach (PartitionLog log in logs)
@@ -79,6 +80,7 @@ internal sealed class DataRecovery
             {
                 log.Write(writer, additions);
                 log.WriteThirdLevel(thirdLevel);
+                uncheckedStarts.Boolean(log.IsStartUnchecked);
                 abortedFiles.AddRange(log.AbortedFileNames);
             }
         }
@@ -88,8 +90,9 @@ internal sealed class DataRecovery
         additions.Written.Span.CopyTo(writer.Room(additions.Length));
         thirdLevel.Written.Span.CopyTo(writer.Room(thirdLevel.Length));
 
-        // Skep 0.3.0 reads up to here. The next field says that each log's entry tells whether its start is uncertain.
-        writer.Boolean(true);
+        // Skep 0.3.0 reads up to here. The count tells the releases apart also if there is no log.
+        writer.Int32(logs.Length);
+        uncheckedStarts.Written.Span.CopyTo(writer.Room(uncheckedStarts.Length));
         return writer;
     }
 
@@ -108,7 +111,7 @@ internal sealed class DataRecovery
         }
     }
 
-    private (long Journal, bool HasJournal, bool IsOfEarlierRelease) ReadList(ReadOnlyMemory<byte> content)
+    private (long Journal, bool HasJournal) ReadList(ReadOnlyMemory<byte> content)
     {
         var reader = new KafkaReader(content);
         long journal = reader.Int64();
@@ -121,7 +124,7 @@ internal sealed class DataRecovery
 
         if (reader.Left == 0)
         {
-            return (journal, HasJournal: false, IsOfEarlierRelease: true);
+            return (journal, false);
         }
 
         bool hasJournal = reader.Boolean();
@@ -135,7 +138,13 @@ internal sealed class DataRecovery
             log.ReadThirdLevel(ref reader);
         }
 
-        return (journal, hasJournal, IsOfEarlierRelease: reader.Left == 0);
+        _needsStartCheck = reader.Left == 0;
+        for (int i = 0, count = _needsStartCheck ? 0 : reader.Int32(); i < count; i++)
+        {
+            logs[i].IsStartUnchecked = reader.Boolean();
+        }
+
+        return (journal, hasJournal);
     }
 
     private void Replay(JournalEntry entry, ReadOnlyMemory<byte> data)

@@ -5,11 +5,27 @@ namespace Skep.Streams.Storage;
 /// <summary>Recovers records from the segment files when the journal or the partition list is corrupt.</summary>
 internal sealed partial class PartitionLog
 {
-    /// <summary>
-    /// Whether the records before the start may be lost, not deleted: a salvage took the first file that it found for the start, or an
-    /// earlier release wrote the log.
-    /// </summary>
+    /// <summary>Whether a salvage took the first file that it found for the start. Earlier ones may be lost, not deleted.</summary>
     public bool IsStartUncertain { get; set; }
+
+    /// <summary>
+    /// Whether Skep 0.3.0 set the start, and no leader has confirmed it. That release could take the loss of records for a deletion. It
+    /// rarely did, so this does not count in elections.
+    /// </summary>
+    public bool IsStartUnchecked { get; set; }
+
+    /// <summary>Whether the start must be compared with the leader's before others rely on this log.</summary>
+    public bool MayLackFirstRecords => IsStartUncertain || IsStartUnchecked;
+
+    /// <summary>From here on the records before the start count as deleted.</summary>
+    public void AcceptStart()
+    {
+        if (MayLackFirstRecords)
+        {
+            (IsStartUncertain, IsStartUnchecked) = (false, false);
+            _journal!.WantCheckpoint();
+        }
+    }
 
     // Adopts the records that the files have after the log's end.
     private void Salvage(LogSegment[] files, bool skipsCorruption)

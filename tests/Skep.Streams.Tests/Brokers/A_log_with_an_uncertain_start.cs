@@ -43,4 +43,22 @@ public sealed class A_log_with_an_uncertain_start
 
         Assert.Equal(2, _partition[3].End);
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Is_reported_only_for_the_time_in_which_it_follows_a_leader(bool follows)
+    {
+        _partition.Send(Batches.Of("c"));
+        _partition.Settle();
+        if (!follows)
+        {
+            _partition.Freeze(3);
+            _partition[3].Forget();
+        }
+
+        _partition.Wait(61);
+
+        Assert.Equal(follows ? (0, 1) : null, _partition[3].MissingFirstRecords);
+    }
 }

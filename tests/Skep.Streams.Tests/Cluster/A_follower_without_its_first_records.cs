@@ -67,6 +67,22 @@ public sealed class A_follower_without_its_first_records
         Assert.Equal(FirstKept, LogOf(cluster[3], partition).Start);
     });
 
+    [Fact]
+    public void Is_checked_only_once() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    {
+        ModelPartition partition = WithoutFirstRecordsOnBroker3(cluster);
+        partition.AtALeader(static leader => leader.Delete(FirstKept));
+        StopBroker3(cluster, partition);
+        StartUpgraded(cluster[3]);
+        Assert.True(LogOf(cluster[3], partition).IsStartUnchecked);
+        cluster.Scheduler.Run(5);
+
+        cluster[3].LosePower();
+        cluster[3].Start();
+
+        Assert.False(LogOf(cluster[3], partition).IsStartUnchecked);
+    });
+
     // It may be a leader whose last deletion reached no follower, and its log is a good copy.
     [Fact]
     public void Keeps_its_log_in_an_ordinary_restart() => SimulatedCluster.ForSeeds(3, 3, cluster =>
@@ -154,10 +170,10 @@ public sealed class A_follower_without_its_first_records
         cluster.Until("it is fenced", () => !partition.State.InSync.Contains(3));
     }
 
-    // The partition list of Skep 0.3.0 lacks the last byte.
+    // The partition list of Skep 0.3.0 lacks the last section: a count, and here one flag.
     private static void StartUpgraded(SimulatedBroker broker)
     {
-        ReadOnlySpan<byte> released = broker.Disk.ReadMetadata(DataRecovery.PartitionsFile, out _)!.Value.Span[..^1];
+        ReadOnlySpan<byte> released = broker.Disk.ReadMetadata(DataRecovery.PartitionsFile, out _)!.Value.Span[..^(sizeof(int) + 1)];
         var list = new KafkaWriter();
         released.CopyTo(list.Room(released.Length));
         broker.Disk.WriteMetadata(DataRecovery.PartitionsFile, list, new DiskSpace(broker.Disk, () => broker.Disk.Capacity));

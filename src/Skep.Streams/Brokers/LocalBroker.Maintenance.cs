@@ -285,7 +285,8 @@ internal sealed partial class LocalBroker
         var faults = new HashSet<FaultKey>();
         foreach ((_, Replica replica) in _replicas)
         {
-            if (replica.MissingFirstRecords is var (from, to))
+            (long From, long To)? repaired = replica.TakeReasonToCopyAgain();
+            if ((repaired ?? replica.MissingFirstRecords) is var (from, to))
             {
                 faults.Add(new FaultKey(Kind.MissingFirstRecords, replica.Id, from, to));
             }

@@ -46,6 +46,9 @@ internal sealed partial class Replica
     // Since when this log starts after the leader's, and where that one starts.
     private (TimeSpan Since, long LeaderStart)? _laterStart;
 
+    // The first offsets for which this log is copied again, until the broker has reported that.
+    private (long From, long To)? _copiedAgainFor;
+
     /// <summary>The committed records that this replica lacks, according to its leader's last response.</summary>
     public long Lag => Math.Max(0, _leaderWatermark - End);
 
@@ -63,6 +66,17 @@ internal sealed partial class Replica
                     ? (leaderStart, Start)
                     : null;
             }
+        }
+    }
+
+    /// <summary>The first offsets for which this log was discarded since the last call; null if it was not.</summary>
+    public (long From, long To)? TakeReasonToCopyAgain()
+    {
+        lock (_log.Gate)
+        {
+            (long From, long To)? offsets = _copiedAgainFor;
+            _copiedAgainFor = null;
+            return offsets;
         }
     }
 
@@ -138,6 +152,7 @@ internal sealed partial class Replica
             // As a leader, it would make the others delete the records before its start.
             bool lacksFirstRecords = _log.MayLackFirstRecords && Start > leader.LogStart;
             _log.AcceptStart();
+            _copiedAgainFor = lacksFirstRecords ? (leader.LogStart, Start) : _copiedAgainFor;
             if (lacksFirstRecords || MayMissTombstones(leader))
             {
                 _log.Restart(leader.LogStart);

@@ -27,7 +27,8 @@ public sealed class A_follower_without_its_first_records
             cluster.Heal();
         }
 
-        cluster.Scheduler.Run(2);
+        cluster.Scheduler.Run(4);
+        Assert.True(losesPower || cluster.Reports(3, Kind.MissingFirstRecords, isResolved: true));
         partition.Move(3, 1, 2);
         cluster.Until("it leads", () => partition.State.Leader == 3, 30);
         partition.Write(1);

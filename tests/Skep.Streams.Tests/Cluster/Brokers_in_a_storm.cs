@@ -34,6 +34,9 @@ public sealed class Brokers_in_a_storm
     public void Keep_a_deletion_that_the_longest_log_forgot_in_a_salvage() => SimulatedCluster.Run(seed: 42011059, brokers: 4, Run);
 
     [Fact]
+    public void May_skip_corrupt_records_that_an_earlier_leader_had_deleted() => SimulatedCluster.Run(seed: 72660502, brokers: 4, Run);
+
+    [Fact]
     public void Do_the_same_with_the_same_seed()
     {
         var logs = new List<string>();

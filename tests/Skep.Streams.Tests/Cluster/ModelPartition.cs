@@ -16,6 +16,7 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
     private int _values;
     private long _mayDeleteBefore;
     private long _deletedBefore;
+    private long _highestLeaderStart;
 
     // The idempotent producer's batch, until it is acknowledged.
     private (long Id, int Sequence, byte[]? Batch, int Tries) _producer = (1, 0, null, 0);
@@ -226,12 +227,13 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
     }
 
     // Each replica applies retention by itself, so the last one to do so has the only copy, which may be corrupt. A replica that
-    // is added later copies it with that gap.
+    // is added later copies it with that gap. The replicas that have deleted the records may be down or removed by then.
     private bool IsLostAfterExpiry(long from, long to)
     {
         Replica[] replicas = [.. State.Replicas.Select(broker => cluster[broker].Broker?.Find(id)).OfType<Replica>()];
         Replica[] holders = [.. replicas.Where(replica => replica.Start < to && replica.End > from)];
-        return replicas.Any(replica => replica.Start >= to) && holders.Any(replica => Gap(replica)?.State == MissingState.Lost)
+        bool wasDeleted = _highestLeaderStart >= to || replicas.Any(replica => replica.Start >= to);
+        return wasDeleted && holders.Any(replica => Gap(replica)?.State == MissingState.Lost)
             && holders.All(replica => Gap(replica) is not null);
 
         MissingRange? Gap(Replica replica) => replica.Missing.FirstOrDefault(range => range.From <= from && range.To >= to);
@@ -289,6 +291,7 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         SimulatedBroker[] leaders = [.. cluster.Brokers.Where(b => b.Process.Runs && b.Broker?.Find(id) is { Leads: true })];
         if (leaders.Length > 0 && leaders[Random.Next(leaders.Length)] is var broker)
         {
+            _highestLeaderStart = Math.Max(_highestLeaderStart, broker.Broker!.Find(id)!.Start);
             broker.Process.Run(() =>
             {
                 using var outgoing = Outgoing.Defer();

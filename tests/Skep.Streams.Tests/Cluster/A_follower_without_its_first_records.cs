@@ -1,4 +1,5 @@
 using Skep.Kafka;
+using Skep.Streams.Replication;
 using Skep.Streams.Storage;
 using BrokerFault = Skep.V1.BrokerFault;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
@@ -34,6 +35,46 @@ public sealed class A_follower_without_its_first_records
         partition.Write(1);
         partition.CheckAllReplicas();
         Assert.All(cluster.Brokers, broker => Assert.Equal(0, LogOf(broker, partition).Start));
+    });
+
+    [Fact]
+    public void Does_not_lead_after_its_upgrade_while_the_others_are_frozen() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    {
+        ModelPartition partition = WithoutFirstRecordsOnBroker3(cluster);
+        StopBroker3(cluster, partition);
+        cluster[1].Process.Freeze();
+        cluster[2].Process.Freeze();
+
+        StartUpgraded(cluster[3]);
+        cluster.Scheduler.Run(15);
+        Assert.Equal(PartitionState.NoLeader, partition.State.Leader);
+
+        // The check survives a restart, and does not count as a salvage in elections.
+        cluster[3].LosePower();
+        cluster[3].Start();
+        Assert.Equal((true, false), (LogOf(cluster[3], partition).IsStartUnchecked, LogOf(cluster[3], partition).IsStartUncertain));
+
+        cluster.Heal();
+        partition.Write(1, withinSeconds: 20);
+        partition.CheckAllReplicas();
+        Assert.All(cluster.Brokers, broker => Assert.Equal(0, LogOf(broker, partition).Start));
+    });
+
+    [Fact]
+    public void Stays_out_of_sync_after_its_upgrade_until_its_full_disk_has_space() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    {
+        ModelPartition partition = WithoutFirstRecordsOnBroker3(cluster);
+        StopBroker3(cluster, partition);
+        StartUpgraded(cluster[3]);
+        cluster[3].Disk.BallastBytes += cluster[3].Disk.Capacity.FreeBytes;
+
+        cluster.Scheduler.Run(15);
+        Assert.True(cluster.Reports(3, Kind.DiskFull));
+        Assert.DoesNotContain(3, partition.State.InSync);
+
+        cluster.Heal();
+        partition.CheckAllReplicas();
+        Assert.Equal(0, LogOf(cluster[3], partition).Start);
     });
 
     [Fact]

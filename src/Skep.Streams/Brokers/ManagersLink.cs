@@ -236,8 +236,7 @@ internal sealed partial class ManagersLink : IAsyncDisposable
         BrokerStart start = _listener.Start;
         ManagersConnection connection = _connection = new ManagersConnection(_connect(wasGood), start, NoteSending, _time);
         ct.ThrowIfCancellationRequested();
-        BrokerStarted started = (await connection.ReceiveAsync(startTimeout)).Started
-            ?? throw new IOException("the managers did not register this broker");
+        BrokerStarted started = await RegisterAsync(connection, startTimeout);
         _silent?.Dispose();
         _silent = null;
         if (start.HasFailed && !started.SendsHeartbeats)
@@ -280,6 +279,18 @@ internal sealed partial class ManagersLink : IAsyncDisposable
             Take(await next);
             _contact.Hear(Now);
         }
+    }
+
+    private static async Task<BrokerStarted> RegisterAsync(ManagersConnection connection, TimeSpan timeout)
+    {
+        ManagersMessage response = await connection.ReceiveAsync(timeout);
+        if (response.ConfirmStart)
+        {
+            connection.Send(new BrokerMessage { StartConfirmed = true });
+            response = await connection.ReceiveAsync(timeout);
+        }
+
+        return response.Started ?? throw new IOException("the managers did not register this broker");
     }
 
     private void NoteSending(BrokerMessage message)

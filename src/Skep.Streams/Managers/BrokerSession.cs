@@ -56,7 +56,7 @@ internal sealed class BrokerSession : IDisposable
             throw new RpcException(new Status(StatusCode.InvalidArgument, "a broker's first message must be a start message"));
         }
 
-        await BeginAsync(nodeId, start);
+        await BeginAsync(nodeId, start, from, to);
         Task sending = SendAsync(to);
         try
         {
@@ -173,7 +173,8 @@ internal sealed class BrokerSession : IDisposable
     }
 
     // A broker whose connection broke resumes, unless it was fenced. Then it registers again, as after a crash.
-    private async Task BeginAsync(string nodeId, BrokerStart start)
+    private async Task BeginAsync(
+        string nodeId, BrokerStart start, IAsyncStreamReader<BrokerMessage> from, IServerStreamWriter<ManagersMessage> to)
     {
         _managers.Admit(nodeId, start);
         Broker? known = _managers.Metadata.Brokers.Values.FirstOrDefault(b => b.NodeId == nodeId);
@@ -192,10 +193,13 @@ internal sealed class BrokerSession : IDisposable
         }
         else
         {
-            await _managers.SetInitialLevelAsync(start.Level, _ending.Token);
-            Outcome outcome = await _managers.ProposeAsync(
-                new StreamsCommand { StartBroker = new StartBroker { NodeId = nodeId, Start = start } }, _ending.Token);
-            (_broker, _epoch) = ((int)outcome.Number, outcome.Epoch);
+            var registration = new StartBroker { NodeId = nodeId, Start = start, ServedEpoch = known?.Record.ServedEpoch ?? 0 };
+            if (start.Level >= StreamsLevel.Fourth)
+            {
+                await ConfirmStartAsync(from, to);
+            }
+
+            (_broker, _epoch) = await RegisterAsync(registration);
         }
 
         _managers.Connect(_broker, _epoch, this);
@@ -206,6 +210,31 @@ internal sealed class BrokerSession : IDisposable
         _hasStarted = true;
         _unfollow = _managers.Follow(
             changes => Send(new StreamsRecords { IsWhole = changes.IsWhole, Records = { changes.Records } }), SendAll);
+    }
+
+    // A frozen manager may forward a start message long after the broker has given up on it, and has registered through another one.
+    // The message would then describe an older data directory, which counts as lost data.
+    private async Task ConfirmStartAsync(IAsyncStreamReader<BrokerMessage> from, IServerStreamWriter<ManagersMessage> to)
+    {
+        using var timeout = new CancellationTokenSource(RequestTimeout, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _ended);
+        await to.WriteAsync(new ManagersMessage { ConfirmStart = true }, either.Token);
+        bool hasResponded = await from.MoveNext(either.Token);
+        if (!hasResponded || !from.Current.StartConfirmed)
+        {
+            throw new IOException("the broker did not confirm its start message");
+        }
+    }
+
+    private async Task<(int Broker, long Epoch)> RegisterAsync(StartBroker registration)
+    {
+        await _managers.SetInitialLevelAsync(registration.Start.Level, _ending.Token);
+
+        // The rules check this again when the command is applied, but only from the fourth feature level on.
+        Outcome outcome = StreamsRules.RefusalIfOutdated(_managers.Metadata, registration)
+            ?? await _managers.ProposeAsync(new StreamsCommand { StartBroker = registration }, _ending.Token);
+        outcome.ThrowIfRefused();
+        return ((int)outcome.Number, outcome.Epoch);
     }
 
     private void SendAll(StreamsMetadata now)

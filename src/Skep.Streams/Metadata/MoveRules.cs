@@ -86,6 +86,9 @@ internal static class MoveRules
                 return new Outcome(KafkaError.EligibleLeadersNotAvailable, "its replicas changed during the election; try again");
             }
 
+            // Until enough replicas are in sync again nothing is committed, so the other suspect ones still lead if this one is lost too.
+            bool keepsSuspects =
+                now.Level >= StreamsLevel.Fourth && !state.IsRecovering && EligibleReplicas.NeedsLongestLog(state, now.IsAlive);
             state = state with
             {
                 InSync = [longest.Broker],
@@ -96,7 +99,7 @@ internal static class MoveRules
 
             // The elected replica may be all that a move waits for. Managers of earlier levels do not check that.
             state = now.Level >= StreamsLevel.Fourth ? PartitionDecisions.Elect(state, now.IsAlive) : state;
-            changes.Records.Add(Unclean(topic, index, state));
+            changes.Records.Add(keepsSuspects ? StreamsRules.RecordOf(now, topic, index, state) : Unclean(topic, index, state));
             return default;
         }
 

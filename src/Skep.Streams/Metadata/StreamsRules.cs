@@ -59,10 +59,24 @@ internal static class StreamsRules
         return (changes, outcome);
     }
 
+    /// <summary>Refuses a registration if its broker has served in a newer epoch since it confirmed it. Null otherwise.</summary>
+    public static Outcome? RefusalIfOutdated(StreamsMetadata now, StartBroker command)
+    {
+        long servedEpoch = now.Brokers.Values.FirstOrDefault(b => b.NodeId == command.NodeId)?.Record.ServedEpoch ?? 0;
+        return command.HasServedEpoch && command.ServedEpoch != servedEpoch
+            ? new Outcome(KafkaError.StaleBrokerEpoch, "a later registration of this broker has overtaken this one")
+            : null;
+    }
+
     // What a broker reports of its own data decides whether it stays in sync, so that no broker leads with an empty directory. Where a
     // topic does not sync each batch, a restart may lose records that others rely on.
     private static Outcome Start(StreamsMetadata now, StartBroker command, long index, StreamsRecords changes)
     {
+        if (now.Level >= StreamsLevel.Fourth && RefusalIfOutdated(now, command) is { } refusal)
+        {
+            return refusal;
+        }
+
         // A data directory that has moved to another node brings its broker with it.
         Guid directory = Wire.Id(command.Start.Folder);
         Broker? known = now.Brokers.Values.FirstOrDefault(b => b.NodeId == command.NodeId)

@@ -18,23 +18,29 @@ public sealed class Brokers_in_a_storm
     }
 
     [Fact]
-    public void Do_not_count_a_salvaged_log_as_in_sync_while_it_is_copied_again() => SimulatedCluster.Run(seed: 1795482, brokers: 4, Run);
+    public void Do_not_count_a_salvaged_log_as_in_sync_while_it_is_copied_again() =>
+        SimulatedCluster.Replay(seed: 1795482, brokers: 4, Run);
 
     [Fact]
-    public void Do_not_store_the_retry_of_an_unavailable_batch_again() => SimulatedCluster.Run(seed: 63956670, brokers: 4, Run);
+    public void Do_not_store_the_retry_of_an_unavailable_batch_again() => SimulatedCluster.Replay(seed: 63956670, brokers: 4, Run);
 
     [Fact]
-    public void Find_repaired_records_by_their_time_after_a_crash() => SimulatedCluster.Run(seed: 42932098, brokers: 4, Run);
+    public void Find_repaired_records_by_their_time_after_a_crash() => SimulatedCluster.Replay(seed: 42932098, brokers: 4, Run);
 
     [Fact]
     public void Let_a_deletion_wait_for_a_replica_that_is_joining_the_in_sync_replicas() =>
-        SimulatedCluster.Run(seed: 79580826, brokers: 4, Run);
+        SimulatedCluster.Replay(seed: 79580826, brokers: 4, Run);
 
     [Fact]
-    public void Keep_a_deletion_that_the_longest_log_forgot_in_a_salvage() => SimulatedCluster.Run(seed: 42011059, brokers: 4, Run);
+    public void Keep_a_deletion_that_the_longest_log_forgot_in_a_salvage() => SimulatedCluster.Replay(seed: 42011059, brokers: 4, Run);
 
     [Fact]
-    public void May_skip_corrupt_records_that_an_earlier_leader_had_deleted() => SimulatedCluster.Run(seed: 72660502, brokers: 4, Run);
+    public void May_skip_corrupt_records_that_an_earlier_leader_had_deleted() => SimulatedCluster.Replay(seed: 72660502, brokers: 4, Run);
+
+    [Theory]
+    [InlineData(72660647)]
+    [InlineData(81000337)]
+    public void Elect_another_suspect_replica_when_the_longest_log_is_lost_too(int seed) => SimulatedCluster.Replay(seed, brokers: 4, Run);
 
     [Fact]
     public void Do_the_same_with_the_same_seed()

@@ -16,11 +16,11 @@ public sealed class Compacted_partitions
 
     [Fact]
     public void Are_compacted_further_after_a_repair_has_needed_a_round_that_ends_within_a_batch() =>
-        SimulatedCluster.Run(seed: 94584547, brokers: 4, RunStormAndCheck);
+        SimulatedCluster.Replay(seed: 94584547, brokers: 4, RunStormAndCheck);
 
     [Fact]
     public void Are_compacted_after_a_batch_was_lost_before_it_was_committed_and_the_status_names_the_loss() =>
-        SimulatedCluster.Run(seed: 79580413, brokers: 4, static cluster =>
+        SimulatedCluster.Replay(seed: 79580413, brokers: 4, static cluster =>
         {
             KeyedPartition keyed = RunStorm(cluster);
 
@@ -32,7 +32,7 @@ public sealed class Compacted_partitions
 
     [Fact]
     public void Get_no_aborted_record_back_from_a_repair_that_was_compacted_before_a_restart() =>
-        SimulatedCluster.Run(seed: 85601114, brokers: 4, RunStormAndCheck);
+        SimulatedCluster.Replay(seed: 85601114, brokers: 4, RunStormAndCheck);
 
     [Fact]
     public void Lose_nothing_to_a_power_loss_at_any_step()

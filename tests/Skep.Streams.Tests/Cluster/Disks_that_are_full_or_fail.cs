@@ -38,19 +38,19 @@ public sealed class Disks_that_are_full_or_fail
 
     [Fact]
     public void Full_ones_survive_a_restart_that_must_create_a_segment() =>
-        SimulatedCluster.Run(seed: 94584501, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
+        SimulatedCluster.Replay(seed: 94584501, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
 
     [Fact]
     public void Full_ones_keep_the_high_watermark_that_they_had_before_a_truncation() =>
-        SimulatedCluster.Run(seed: 63956475, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
+        SimulatedCluster.Replay(seed: 63956475, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
 
     [Fact]
     public void Full_ones_are_freed_by_the_retention_of_a_leader_that_has_space() =>
-        SimulatedCluster.Run(seed: 63956534, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: false));
+        SimulatedCluster.Replay(seed: 63956534, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: false));
 
     [Fact]
     public void Full_ones_report_an_unknown_end_if_the_last_high_watermark_has_not_reached_the_new_leader() =>
-        SimulatedCluster.Run(seed: 26577674, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
+        SimulatedCluster.Replay(seed: 26577674, 3, static cluster => FillRestartAndFree(cluster, toTheLastByte: true));
 
     [Theory]
     [InlineData(1)]

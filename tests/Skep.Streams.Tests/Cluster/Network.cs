@@ -133,7 +133,7 @@ internal sealed class Network
             }
         }
 
-        private void Arrive(T? message)
+        public void Arrive(T? message)
         {
             _received.Enqueue(message);
             if (message is null)

@@ -44,9 +44,16 @@ internal sealed class SimulatedCluster
         }
     }
 
-    public static void Run(int seed, int brokers, Action<SimulatedCluster> test)
+    public static void Run(int seed, int brokers, Action<SimulatedCluster> test) => Run(new SimulatedCluster(seed, brokers), seed, test);
+
+    /// <summary>
+    /// Runs a seed that found a fault when a registration had no confirmation. Two more messages would change its random events.
+    /// </summary>
+    public static void Replay(int seed, int brokers, Action<SimulatedCluster> test) =>
+        Run(new SimulatedCluster(seed, brokers) { Managers = { SkipsStartConfirmation = true } }, seed, test);
+
+    private static void Run(SimulatedCluster cluster, int seed, Action<SimulatedCluster> test)
     {
-        var cluster = new SimulatedCluster(seed, brokers);
         try
         {
             foreach (SimulatedBroker broker in cluster.Brokers)

@@ -44,6 +44,9 @@ internal sealed class SimulatedManagers
     /// <summary>The machines that an administrator has allowed to become brokers.</summary>
     public HashSet<string> Allowed { get; } = [];
 
+    /// <summary>Whether a start message counts as confirmed without asking the broker.</summary>
+    public bool SkipsStartConfirmation { get; set; }
+
     /// <summary>How many commands the log has.</summary>
     public int Commands => _log.Count;
 
@@ -178,8 +181,8 @@ internal sealed class SimulatedManagers
         {
             try
             {
-                await manager.Service.Serve(
-                    new Messages<BrokerMessage>(end), new Messages<ManagersMessage>(end), new Call(broker.Machine, ended));
+                var responses = new Messages<ManagersMessage>(end) { SkipsStartConfirmation = group.SkipsStartConfirmation };
+                await manager.Service.Serve(new Messages<BrokerMessage>(end), responses, new Call(broker.Machine, ended));
             }
             catch (RpcException)
             {
@@ -198,6 +201,8 @@ internal sealed class SimulatedManagers
 
         public WriteOptions? WriteOptions { get; set; }
 
+        public bool SkipsStartConfirmation { get; init; }
+
         public async Task<bool> MoveNext(CancellationToken cancellationToken)
         {
             IMessage? message = await end.ReceiveAsync(cancellationToken);
@@ -209,7 +214,15 @@ internal sealed class SimulatedManagers
 
         public Task WriteAsync(T message)
         {
-            end.Send((IMessage)message!);
+            if (SkipsStartConfirmation && message is ManagersMessage { ConfirmStart: true })
+            {
+                end.Arrive(new BrokerMessage { StartConfirmed = true });
+            }
+            else
+            {
+                end.Send((IMessage)message!);
+            }
+
             return Task.CompletedTask;
         }
 

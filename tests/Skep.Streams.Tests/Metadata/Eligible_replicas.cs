@@ -66,6 +66,36 @@ public sealed class Eligible_replicas
         Assert.Equal(wanted, StreamsLevel.Wanted(_managers.State, ofManagers));
     }
 
+    [Theory]
+    [InlineData(StreamsLevel.Third, new int[0])]
+    [InlineData(StreamsLevel.Fourth, new[] { 3 })]
+    public void Stay_suspect_after_the_election_of_the_longest_log_until_enough_are_in_sync(int level, int[] suspect)
+    {
+        DieOneByOne(level);
+        foreach (int broker in (int[])[2, 3])
+        {
+            BrokerStart start = _managers.State.Brokers[broker].Start.Clone();
+            (start.FolderEpoch, start.AllSuspect) = (_managers.EpochOf(broker), true);
+            _managers.Do(new StreamsCommand { StartBroker = new StartBroker { NodeId = $"node {broker}", Start = start } });
+            _managers.Serve(broker);
+        }
+
+        var election = new ElectLeader
+        {
+            Partition = new PartitionKey { Topic = Wire.Bytes(ManagersAtWork.Id(1)) },
+            IsUnclean = true,
+            Longest = new BrokerEpoch { Broker = 2, Epoch = _managers.EpochOf(2) },
+            LeaderEpoch = _managers.Partition(1).LeaderEpoch,
+        };
+        _managers.Do(new StreamsCommand { Elect = election });
+
+        Assert.Equal(2, _managers.Partition(1).Leader);
+        Assert.Equal(suspect, _managers.Partition(1).Suspect);
+        Restart(1);
+        _managers.ChangeInSync(1, 0, 1, 2);
+        Assert.Empty(_managers.Partition(1).Suspect);
+    }
+
     private void DieOneByOne(int level)
     {
         _managers.Do(new StreamsCommand { SetLevel = level });

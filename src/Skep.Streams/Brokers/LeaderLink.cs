@@ -43,7 +43,8 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
 
     private PeerPurpose Purpose => _broker.Metadata.Brokers.GetValueOrDefault(_leader)?.Start.Level switch
     {
-        >= StreamsLevel.Third => PeerPurpose.FollowCompacted,
+        >= StreamsLevel.Fourth => PeerPurpose.FollowUncheckedStart,
+        StreamsLevel.Third => PeerPurpose.FollowCompacted,
         StreamsLevel.Second => PeerPurpose.Follow,
         _ => PeerPurpose.Version1,
     };

@@ -285,16 +285,16 @@ internal sealed partial class LocalBroker
         var faults = new HashSet<FaultKey>();
         foreach ((_, Replica replica) in _replicas)
         {
-            (long From, long To)? repaired = replica.TakeReasonToCopyAgain();
-            if ((repaired ?? replica.MissingFirstRecords) is var (from, to))
+            FirstRecords? repaired = replica.TakeReasonToCopyAgain();
+            if ((repaired ?? replica.MissingFirstRecords) is var (from, to, holder))
             {
-                faults.Add(new FaultKey(Kind.MissingFirstRecords, replica.Id, from, to));
+                var fault = new FaultKey(Kind.MissingFirstRecords, replica.Id, from, to);
+                faults.Add(fault);
+                if (!_missingFirstRecords.Contains(fault))
+                {
+                    Faults.Raise(fault, $"broker {holder} has them");
+                }
             }
-        }
-
-        foreach (FaultKey found in faults.Except(_missingFirstRecords))
-        {
-            Faults.Raise(found, "its log starts after the leader's");
         }
 
         foreach (FaultKey over in _missingFirstRecords.Except(faults))
@@ -302,9 +302,9 @@ internal sealed partial class LocalBroker
             Faults.Resolve(over, Find(over.Partition!.Value) switch
             {
                 null => "this broker no longer has the replica",
-                { Leads: true } => "it has become the leader, so they were deleted",
                 { } replica when replica.Start <= over.From => "it copies the log again",
-                { MissingFirstRecords: null } => "the leader has deleted them",
+                { Leads: true, MissingFirstRecords: null } => "it leads, and no follower reports that it has them",
+                { MissingFirstRecords: null } => "its leader does not have them",
                 _ => null,
             });
         }

@@ -17,6 +17,9 @@ internal enum PeerPurpose : sbyte
 
     /// <summary>Replication with the fields for compaction, from a broker of the third feature level.</summary>
     FollowCompacted,
+
+    /// <summary>The same, where the leader says whether its log start is unchecked. From the fourth feature level on.</summary>
+    FollowUncheckedStart,
 }
 
 /// <summary>
@@ -28,7 +31,12 @@ internal static class PeerMessages
     public const int MaxFrameBytes = 160 * 1024 * 1024;
 
     /// <summary>The length of a response without its records.</summary>
-    public static int ResponseBytes(PeerPurpose purpose) => purpose == PeerPurpose.FollowCompacted ? 90 : 74;
+    public static int ResponseBytes(PeerPurpose purpose) => purpose switch
+    {
+        PeerPurpose.FollowUncheckedStart => 91,
+        PeerPurpose.FollowCompacted => 90,
+        _ => 74,
+    };
 
     /// <summary>Opens a connection that proxies a client; its Kafka requests follow.</summary>
     public static void WriteHello(KafkaWriter writer, BrokerIdentity self, ClientPeer client) =>
@@ -88,7 +96,7 @@ internal static class PeerMessages
             writer.Boolean(request.IsFull);
         }
 
-        if (purpose == PeerPurpose.FollowCompacted)
+        if (purpose >= PeerPurpose.FollowCompacted)
         {
             writer.Int64(request.ExpiredBefore);
             writer.Int64(request.PurgeableBefore);
@@ -104,8 +112,8 @@ internal static class PeerMessages
             HighWatermark = purpose == PeerPurpose.Version1 ? long.MaxValue : reader.Int64(),
             WantsVerification = purpose == PeerPurpose.Version1 || reader.Boolean(),
             IsFull = purpose != PeerPurpose.Version1 && reader.Boolean(),
-            ExpiredBefore = purpose == PeerPurpose.FollowCompacted ? reader.Int64() : 0,
-            PurgeableBefore = purpose == PeerPurpose.FollowCompacted ? reader.Int64() : long.MaxValue,
+            ExpiredBefore = purpose >= PeerPurpose.FollowCompacted ? reader.Int64() : 0,
+            PurgeableBefore = purpose >= PeerPurpose.FollowCompacted ? reader.Int64() : long.MaxValue,
             IsVersion1 = purpose == PeerPurpose.Version1,
         });
 
@@ -117,12 +125,17 @@ internal static class PeerMessages
         writer.Int64(response.Response.HighWatermark);
         writer.Int32(response.Response.Epoch);
         writer.Int64(response.Response.EpochEnd);
-        writer.Int64(response.LogStart);
+        writer.Int64(LogStartFor(purpose, response));
         writer.Boolean(response.HasMore);
-        if (purpose == PeerPurpose.FollowCompacted)
+        if (purpose >= PeerPurpose.FollowCompacted)
         {
             writer.Int64(response.PurgeableBefore);
             writer.Int64(response.PurgedBefore);
+        }
+
+        if (purpose >= PeerPurpose.FollowUncheckedStart)
+        {
+            writer.Boolean(response.IsStartUnchecked);
         }
     }
 
@@ -133,9 +146,18 @@ internal static class PeerMessages
         var response = new ReplicaResponse(request, (ReplicaResult)reader.Byte(), reader.Int64(), reader.Int32(), reader.Int64());
         return (partition, new LeaderResponse(response, reader.Int64(), reader.Boolean())
         {
-            PurgeableBefore = purpose == PeerPurpose.FollowCompacted ? reader.Int64() : 0,
-            PurgedBefore = purpose == PeerPurpose.FollowCompacted ? reader.Int64() : 0,
+            PurgeableBefore = purpose >= PeerPurpose.FollowCompacted ? reader.Int64() : 0,
+            PurgedBefore = purpose >= PeerPurpose.FollowCompacted ? reader.Int64() : 0,
+            IsStartUnchecked = purpose >= PeerPurpose.FollowUncheckedStart && reader.Boolean(),
             IsUnchecked = purpose == PeerPurpose.Version1,
         });
+    }
+
+    // A follower of Skep 0.3.0 deletes its records before any start that it is sent. In place of an unchecked one, it gets its own.
+    private static long LogStartFor(PeerPurpose purpose, in LeaderResponse response)
+    {
+        ReplicaRequest request = response.Response.To;
+        bool wouldLoseRecords = response.IsStartUnchecked && purpose < PeerPurpose.FollowUncheckedStart && request.End >= response.LogStart;
+        return wouldLoseRecords ? Math.Min(request.LogStart, response.LogStart) : response.LogStart;
     }
 }

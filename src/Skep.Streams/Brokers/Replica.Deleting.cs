@@ -58,6 +58,13 @@ internal sealed partial class Replica
             }
 
             DeleteBefore(offset);
+            if (offset == Start && _log.IsStartUnchecked)
+            {
+                // The client confirms that the records before the start are to be deleted.
+                _log.MarkStart(isUnchecked: false);
+                SendToFollowers();
+            }
+
             return (Start, 0);
         }
     }

@@ -20,6 +20,9 @@ internal readonly record struct LeaderResponse(ReplicaResponse Response, long Lo
     /// <summary>Whether the leader is of Skep 0.2.0, which verifies nothing, and skips records that its log lacks.</summary>
     public bool IsUnchecked { get; init; }
 
+    /// <summary>Whether the leader's log may have lost the records before its start, so that a follower keeps them.</summary>
+    public bool IsStartUnchecked { get; init; }
+
     /// <summary>The offset below which no replica needs tombstones and markers now.</summary>
     public long PurgeableBefore { get; init; }
 
@@ -32,9 +35,6 @@ internal sealed partial class Replica
     private static readonly TimeSpan OtherEpochPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(1);
 
-    // A previous leader may have applied retention that the present one has yet to apply.
-    private static readonly TimeSpan MaxTimeWithLaterStart = 2 * LocalBroker.RetentionPeriod;
-
     private ILeaderLink? _toLeader;
     private long _leaderWatermark;
     private bool _isUsed;
@@ -43,42 +43,11 @@ internal sealed partial class Replica
     private bool _isMatched;
     private bool _wantsVerification;
 
-    // Since when this log starts after the leader's, and where that one starts.
-    private (TimeSpan Since, long LeaderStart)? _laterStart;
-
-    // The first offsets for which this log is copied again, until the broker has reported that.
-    private (long From, long To)? _copiedAgainFor;
-
     /// <summary>The committed records that this replica lacks, according to its leader's last response.</summary>
     public long Lag => Math.Max(0, _leaderWatermark - End);
 
     /// <summary>Why this follower keeps refusing its leader's records; null if it does not.</summary>
     public string? Refusal { get; private set; }
-
-    /// <summary>The offsets before this log's start that the leader has kept for a while; null if there are none.</summary>
-    public (long From, long To)? MissingFirstRecords
-    {
-        get
-        {
-            lock (_log.Gate)
-            {
-                return _laterStart is var (since, leaderStart) && leaderStart < Start && _clock() - since >= MaxTimeWithLaterStart
-                    ? (leaderStart, Start)
-                    : null;
-            }
-        }
-    }
-
-    /// <summary>The first offsets for which this log was discarded since the last call; null if it was not.</summary>
-    public (long From, long To)? TakeReasonToCopyAgain()
-    {
-        lock (_log.Gate)
-        {
-            (long From, long To)? offsets = _copiedAgainFor;
-            _copiedAgainFor = null;
-            return offsets;
-        }
-    }
 
     /// <summary>Follows the leader over a connection.</summary>
     public void Follow(ILeaderLink? link)
@@ -138,30 +107,29 @@ internal sealed partial class Replica
             if (leader.LogStart > End)
             {
                 // The leader has deleted the records that this replica needs next.
-                _log.Restart(leader.LogStart);
-                _laterStart = null;
+                StartOver(leader);
                 return null;
             }
 
             if (response.Result == ReplicaResult.Diverges)
             {
-                _log.Truncate(follower.TruncationOffset(response, End));
+                // A leader without a common epoch knows nothing of the records before its start.
+                long firstComparable = leader.IsStartUnchecked && response.Epoch == EpochHistory.None ? leader.LogStart : 0;
+                _log.Truncate(Math.Max(firstComparable, follower.TruncationOffset(response, End)));
                 return null;
             }
 
-            // As a leader, it would make the others delete the records before its start.
-            bool lacksFirstRecords = _log.MayLackFirstRecords && Start > leader.LogStart;
-            _log.AcceptStart();
-            _copiedAgainFor = lacksFirstRecords ? (leader.LogStart, Start) : _copiedAgainFor;
+            bool lacksFirstRecords = MayCopyAgain && Start > leader.LogStart;
+            EndStartComparison();
+            _copiedAgainFor = lacksFirstRecords ? new FirstRecords(leader.LogStart, Start, State!.Leader) : _copiedAgainFor;
             if (lacksFirstRecords || MayMissTombstones(leader))
             {
-                _log.Restart(leader.LogStart);
+                StartOver(leader);
                 return null;
             }
 
             (_isMatched, _leaderWatermark) = (true, response.HighWatermark);
-            _log.Delete(leader.LogStart);
-            _laterStart = Start > leader.LogStart ? (_laterStart?.Since ?? _clock(), leader.LogStart) : null;
+            FollowStart(leader);
             TimeSpan? pause = !records.IsEmpty ? Store(leader, records) : leader.HasMore && IsOutOfSpace ? RefusalPause : null;
             _log.Commit(response.HighWatermark);
             NotePurging(leader.PurgeableBefore, leader.PurgedBefore);

@@ -46,13 +46,14 @@ internal sealed partial class Replica
             }
 
             // A follower that still has deleted records does not join the in-sync replicas.
-            bool hasDeleted = request.LogStart >= Start;
+            bool hasDeleted = request.LogStart >= Start || (_log.IsStartUnchecked && request.End >= Start);
             bool countsAsProgress = (hasDeleted && !SkipsFirstRecords(leader, request)) || leader.State.InSync.Contains(request.Broker);
             ReplicaResponse response = countsAsProgress ? leader.Fetch(request, _clock()) : Respond(leader, request);
             if (response.Result == ReplicaResult.Records)
             {
                 _followerStarts[request.Broker] = request.LogStart;
                 _followersExpired[request.Broker] = request.ExpiredBefore;
+                NoteFollowerStart(request);
             }
 
             Commit();
@@ -109,6 +110,7 @@ internal sealed partial class Replica
             response = new LeaderResponse(
                 result.HighWatermark < HighWatermark ? result with { HighWatermark = HighWatermark } : result, Start, HasMore: false)
             {
+                IsStartUnchecked = _log.IsStartUnchecked,
                 PurgeableBefore = _purgeableBefore,
                 PurgedBefore = _log.Compaction.PurgedBefore,
             };

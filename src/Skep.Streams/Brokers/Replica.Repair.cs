@@ -70,7 +70,7 @@ internal sealed partial class Replica
     }
 
     // Whether this replica should not be in sync. A log with an uncertain start may be copied again as soon as the leader responds.
-    private bool IsUnfit => IsOutOfSpace || _log.MayLackFirstRecords || (HasMissing && State is { } state && LacksTooMuch(state));
+    private bool IsUnfit => IsOutOfSpace || MayCopyAgain || (HasMissing && State is { } state && LacksTooMuch(state));
 
     /// <summary>Reads the first valid records within some offsets, for another replica.</summary>
     /// <returns>No buffer if there are none; an error if this log is not known to match the other one.</returns>

@@ -111,10 +111,11 @@ internal sealed partial class Replica
             bool wasUnfit = IsUnfit;
             (_self, State) = (self, state);
             _fullFollowers.IntersectWith(state.Replicas);
+            _comparesStart |= isOtherEpoch && _log.IsStartUnchecked;
             if (state.InSync.Contains(self.Id) || state.Eligible.Contains(self.Id))
             {
-                // Others rely on this log now, so it must never start over. If it leads, the followers adopt its start.
-                _log.AcceptStart();
+                // Others rely on this log now, so it must not start over.
+                EndStartComparison();
             }
 
             if (!isOtherEpoch)
@@ -137,6 +138,7 @@ internal sealed partial class Replica
                 // It stays the leader in a new epoch, so pending writes keep waiting.
                 _followers.Clear();
                 _followerStarts.Clear();
+                _earlierStart = null;
             }
             else
             {
@@ -147,6 +149,7 @@ internal sealed partial class Replica
             {
                 var settings = new ReplicationSettings(topic.MinInSync(Id.Index), MaxLag);
                 _leader = new PartitionLeader(self.Id, self.Epoch, state, _log.Epochs, End, settings, _clock());
+                _leader.UncheckedStart = _log.IsStartUnchecked ? Start : null;
                 (_epochStart, _laterStart) = (End, null);
                 _leader.Sync(_log.Synced.Offset, _clock());
                 DeleteBefore(state.MinStartOffset);
@@ -296,7 +299,7 @@ internal sealed partial class Replica
         _followers.Clear();
         _followerStarts.Clear();
         _fullFollowers.Clear();
-        (_lastFetches, IsIsolated) = (null, false);
+        (_lastFetches, IsIsolated, _earlierStart) = (null, false, null);
 
         // Time without a leader proves nothing about the log's start. What is reported already stays reported.
         _laterStart = MissingFirstRecords is null ? null : _laterStart;

@@ -59,8 +59,8 @@ internal static class FaultTexts
                 $"Check that it can reach the --streams-peers address of broker {fault.Peer}."),
             Kind.MissingFirstRecords => (
                 $"{offsets} are missing at the start of its replica",
-                "If it becomes the leader, the other replicas delete them too. To keep them, run swarmctl streams reassign twice: without "
-                + "this broker in --to, then with it as the last one. If you deleted them on purpose, repeat the deletion."),
+                "Consumers cannot read them while it leads, and they may get lost. To keep them, run swarmctl streams reassign twice, with "
+                + "the broker that has them first in --to: without this broker, then with it. If you deleted them, repeat the deletion."),
             Kind.CompactionFailed => (
                 $"it cannot compact {partition}", "The replica keeps its records and grows until compaction works; the broker retries."),
             Kind.MirrorStalled => (

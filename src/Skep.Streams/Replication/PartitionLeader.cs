@@ -54,6 +54,9 @@ public sealed class PartitionLeader
     /// <summary>Whether another replica should lead, because this one cannot write or lacks records.</summary>
     internal bool WantsToResign { get; set; }
 
+    /// <summary>The log's start, if a follower must keep its records before it although no epoch proves that they match.</summary>
+    internal long? UncheckedStart { get; set; }
+
     /// <summary>Records have been written to the log.</summary>
     public void Append(long end) => End = end;
 
@@ -91,7 +94,8 @@ public sealed class PartitionLeader
         (int epoch, long epochEnd) = request.LastEpoch == EpochHistory.None
             ? (EpochHistory.None, End)
             : _epochs.EndOf(request.LastEpoch, End);
-        if (request.End > 0 && (epoch != request.LastEpoch || request.End > epochEnd))
+        bool endsAtUncheckedStart = epoch == EpochHistory.None && request.End == UncheckedStart;
+        if (request.End > 0 && !endsAtUncheckedStart && (epoch != request.LastEpoch || request.End > epochEnd))
         {
             return new ReplicaResponse(request, ReplicaResult.Diverges, HighWatermark, epoch, epochEnd);
         }

@@ -180,6 +180,7 @@ internal sealed partial class PartitionLog
 
     private string[] DropBefore(long offset)
     {
+        IsStartUnchecked &= offset <= Start;
         Start = Math.Min(offset, End.Offset);
         Committed = Math.Max(Committed, Start);
         Transactions.Aborted.DeleteBefore(Start);

@@ -9,20 +9,27 @@ internal sealed partial class PartitionLog
     public bool IsStartUncertain { get; set; }
 
     /// <summary>
-    /// Whether Skep 0.3.0 set the start, and no leader has confirmed it. That release could take the loss of records for a deletion. It
-    /// rarely did, so this does not count in elections.
+    /// Whether Skep 0.3.0 set the start, here or in the log that this one was copied from. That release could take the loss of records
+    /// for a deletion, so other replicas keep what they have before this start. The next deletion ends the doubt.
     /// </summary>
     public bool IsStartUnchecked { get; set; }
 
-    /// <summary>Whether the start must be compared with the leader's before others rely on this log.</summary>
-    public bool MayLackFirstRecords => IsStartUncertain || IsStartUnchecked;
-
-    /// <summary>From here on the records before the start count as deleted.</summary>
+    /// <summary>From here on the records before a salvaged start count as deleted.</summary>
     public void AcceptStart()
     {
-        if (MayLackFirstRecords)
+        if (IsStartUncertain)
         {
-            (IsStartUncertain, IsStartUnchecked) = (false, false);
+            IsStartUncertain = false;
+            _journal!.WantCheckpoint();
+        }
+    }
+
+    /// <summary>Sets <see cref="IsStartUnchecked"/>, and has it stored.</summary>
+    public void MarkStart(bool isUnchecked)
+    {
+        if (IsStartUnchecked != isUnchecked)
+        {
+            IsStartUnchecked = isUnchecked;
             _journal!.WantCheckpoint();
         }
     }

@@ -1,3 +1,5 @@
+using Skep.Streams.Brokers;
+
 namespace Skep.Streams.Tests.Brokers;
 
 /// <summary>A salvage has found only the later of two records.</summary>
@@ -59,6 +61,6 @@ public sealed class A_log_with_an_uncertain_start
 
         _partition.Wait(61);
 
-        Assert.Equal(follows ? (0, 1) : null, _partition[3].MissingFirstRecords);
+        Assert.Equal(follows ? new FirstRecords(0, 1, Holder: 1) : null, _partition[3].MissingFirstRecords);
     }
 }

@@ -6,7 +6,7 @@ using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Streams.Tests.Cluster;
 
-/// <summary>Skep 0.3.0 could leave such a follower in sync. As a leader, it would make the other replicas delete those records.</summary>
+/// <summary>Skep 0.3.0 could leave such a follower in sync, and as a leader it made the other replicas delete those records.</summary>
 [Slow]
 public sealed class A_follower_without_its_first_records
 {
@@ -110,14 +110,17 @@ public sealed class A_follower_without_its_first_records
     });
 
     [Fact]
-    public void Is_checked_only_once() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    public void Is_in_doubt_only_until_the_next_deletion() => SimulatedCluster.ForSeeds(3, 3, cluster =>
     {
         ModelPartition partition = WithoutFirstRecordsOnBroker3(cluster);
         partition.AtALeader(static leader => leader.Delete(FirstKept));
         StopBroker3(cluster, partition);
         StartUpgraded(cluster[3]);
-        Assert.True(LogOf(cluster[3], partition).IsStartUnchecked);
         cluster.Scheduler.Run(5);
+        Assert.True(LogOf(cluster[3], partition).IsStartUnchecked);
+
+        partition.AtALeader(static leader => leader.Delete(FirstKept + 1));
+        cluster.Until("it has stored the deletion", () => LogOf(cluster[3], partition).SyncedStart == FirstKept + 1);
 
         cluster[3].LosePower();
         cluster[3].Start();
@@ -174,8 +177,8 @@ public sealed class A_follower_without_its_first_records
     });
 
     [Theory]
-    [InlineData(false, "the leader has deleted them")]
-    [InlineData(true, "it has become the leader, so they were deleted")]
+    [InlineData(false, "its leader does not have them")]
+    [InlineData(true, "it leads, and no follower reports that it has them")]
     public void Reports_why_they_are_gone_everywhere(bool leads, string reason) => SimulatedCluster.ForSeeds(3, 3, cluster =>
     {
         ModelPartition partition = WithoutFirstRecordsOnBroker3(cluster);
@@ -213,7 +216,7 @@ public sealed class A_follower_without_its_first_records
     }
 
     // The partition list of Skep 0.3.0 lacks the last section: a count, and here one flag.
-    private static void StartUpgraded(SimulatedBroker broker)
+    internal static void StartUpgraded(SimulatedBroker broker)
     {
         ReadOnlySpan<byte> released = broker.Disk.ReadMetadata(DataRecovery.PartitionsFile, out _)!.Value.Span[..^(sizeof(int) + 1)];
         var list = new KafkaWriter();

@@ -1,0 +1,95 @@
+using Skep.Streams.Replication;
+
+namespace Skep.Streams.Brokers;
+
+/// <summary>The offsets before a log's start that another broker has.</summary>
+internal readonly record struct FirstRecords(long From, long To, int Holder);
+
+/// <summary>What happens when the replicas' logs start at different offsets, and that may be a loss instead of a deletion.</summary>
+internal sealed partial class Replica
+{
+    // A previous leader may have applied retention that the present one has yet to apply.
+    private static readonly TimeSpan MaxTimeWithLaterStart = 2 * LocalBroker.RetentionPeriod;
+
+    // Whether this follower has yet to compare its unchecked start with the leader's, in this epoch.
+    private bool _comparesStart;
+
+    // Since when this follower's log starts after the leader's, and where that one starts.
+    private (TimeSpan Since, long Start, int Broker)? _laterStart;
+
+    // The follower whose log starts first, if that is before this leader's unchecked start.
+    private (long Start, int Broker)? _earlierStart;
+
+    // The records for which this log is copied again, until the broker has reported that.
+    private FirstRecords? _copiedAgainFor;
+
+    /// <summary>The records before this log's start that another replica keeps; null if there are none.</summary>
+    public FirstRecords? MissingFirstRecords
+    {
+        get
+        {
+            lock (_log.Gate)
+            {
+                if (_log.IsStartUnchecked && _earlierStart is var (followerStart, follower))
+                {
+                    return new FirstRecords(followerStart, Start, follower);
+                }
+
+                return _laterStart is var (since, leaderStart, leader) && leaderStart < Start && _clock() - since >= MaxTimeWithLaterStart
+                    ? new FirstRecords(leaderStart, Start, leader)
+                    : null;
+            }
+        }
+    }
+
+    // Whether this log is discarded if the leader's starts earlier.
+    private bool MayCopyAgain => _log.IsStartUncertain || _comparesStart;
+
+    /// <summary>The records for which this log was discarded since the last call; null if it was not.</summary>
+    public FirstRecords? TakeReasonToCopyAgain()
+    {
+        lock (_log.Gate)
+        {
+            FirstRecords? records = _copiedAgainFor;
+            _copiedAgainFor = null;
+            return records;
+        }
+    }
+
+    private void EndStartComparison()
+    {
+        _comparesStart = false;
+        _log.AcceptStart();
+    }
+
+    private void StartOver(in LeaderResponse leader)
+    {
+        _log.Restart(leader.LogStart);
+        _log.MarkStart(leader.IsStartUnchecked);
+        _laterStart = null;
+    }
+
+    private void FollowStart(in LeaderResponse leader)
+    {
+        if (!leader.IsStartUnchecked)
+        {
+            _log.Delete(leader.LogStart);
+        }
+
+        _laterStart = Start > leader.LogStart ? (_laterStart?.Since ?? _clock(), leader.LogStart, State!.Leader) : null;
+    }
+
+    // A follower that ends before this log's start cannot continue its own, and starts over.
+    private void NoteFollowerStart(ReplicaRequest request)
+    {
+        if (_earlierStart?.Broker == request.Broker)
+        {
+            _earlierStart = null;
+        }
+
+        if (_log.IsStartUnchecked && request.End >= Start && request.LogStart < (_earlierStart?.Start ?? Start))
+        {
+            _earlierStart = (request.LogStart, request.Broker);
+        }
+    }
+}

@@ -1,0 +1,178 @@
+using Skep.Kafka;
+using Skep.Streams.Brokers;
+using Skep.Streams.Replication;
+using Skep.Streams.Storage;
+using BrokerFault = Skep.V1.BrokerFault;
+using Kind = Skep.V1.BrokerFault.Types.Kind;
+
+namespace Skep.Streams.Tests.Cluster;
+
+/// <summary>Skep 0.3.0 left broker 3 in sync without its first records, and it leads after all brokers were stopped and upgraded.</summary>
+[Slow]
+public sealed class A_leader_without_its_first_records
+{
+    private const int FirstKept = 10;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Is_reported_while_its_followers_keep_them_and_is_repaired_as_the_report_advises(bool isEmpty) =>
+        SimulatedCluster.ForSeeds(5, 3, cluster =>
+        {
+            ModelPartition partition = cluster.Create([1, 2, 3]);
+            partition.Write(40);
+            cluster.Scheduler.Run(1);
+            long start = isEmpty ? partition.End : FirstKept;
+            UpgradeWithBroker3AsLeader(cluster, partition, damaged: [3], log => Damage(log, start));
+            partition.Write(3, withinSeconds: 20);
+
+            BrokerFault fault = AwaitReport(cluster, 3);
+            Assert.Equal((0, start - 1), (fault.FirstOffset, fault.LastOffset));
+            Assert.Matches("^broker [12] has them$", fault.Detail);
+            Assert.Contains(
+                cluster.Managers.Leader.Service.Findings().OfCluster().Findings,
+                static finding => finding.Text.Contains("missing at the start of its replica", StringComparison.Ordinal));
+
+            Move(cluster, partition, 1, 2);
+            Move(cluster, partition, 1, 2, 3);
+
+            partition.CheckAllReplicas();
+            Assert.All(cluster.Brokers, broker => Assert.Equal(0, LogOf(broker, partition).Start));
+            cluster.Scheduler.Run(70);
+            Assert.All(cluster.Brokers, broker => Assert.False(cluster.Reports(broker.Id, Kind.MissingFirstRecords)));
+        });
+
+    [Fact]
+    public void Does_not_make_a_follower_with_an_uncommitted_batch_truncate_them() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3]);
+        partition.Write(40);
+        cluster.Scheduler.Run(1);
+        long start = partition.End;
+        cluster.Network.Block(cluster[1].Machine, cluster[2].Machine);
+        cluster.Network.Block(cluster[1].Machine, cluster[3].Machine);
+        partition.ProduceOnce();
+        cluster.Until("the leader has synced it", () => LogOf(cluster[1], partition).Synced.Offset > start);
+
+        UpgradeWithBroker3AsLeader(cluster, partition, damaged: [3], log => Damage(log, start));
+
+        Assert.Equal((0, start), (LogOf(cluster[1], partition).Start, LogOf(cluster[1], partition).End.Offset));
+    });
+
+    [Fact]
+    public void Passes_its_doubt_on_to_the_replicas_that_copy_its_log() => SimulatedCluster.ForSeeds(5, 4, cluster =>
+    {
+        ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+        Move(cluster, partition, 3, 4, 2, 1);
+        cluster.Scheduler.Run(3);
+        cluster[4].LosePower();
+        cluster.Heal();
+        cluster.Until("all are in sync", () => partition.State.InSync.Length == 4 && cluster.Managers.Metadata.IsAlive(4), 30);
+
+        foreach (int[] replicas in (int[][])[[4, 2, 1], [2, 1]])
+        {
+            Move(cluster, partition, replicas);
+            partition.Write(1, withinSeconds: 20);
+            Assert.Equal("broker 1 has them", AwaitReport(cluster, partition.State.Leader).Detail);
+            Assert.Equal(0, LogOf(cluster[1], partition).Start);
+        }
+    });
+
+    [Theory]
+    [InlineData(FirstKept)]
+    [InlineData(FirstKept + 1)]
+    public void Has_its_followers_delete_them_when_a_client_asks_for_it(long before) => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    {
+        ModelPartition partition = Upgraded(cluster, damaged: [3]);
+        AwaitReport(cluster, 3);
+
+        partition.AtALeader(leader => leader.Delete(before));
+
+        cluster.Until("it is resolved", () => !cluster.Reports(3, Kind.MissingFirstRecords));
+        cluster.Until("all have deleted them", () => cluster.Brokers.All(broker => LogOf(broker, partition).Start == before));
+    });
+
+    [Fact]
+    public void Is_not_reported_if_all_replicas_have_deleted_them() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    {
+        Upgraded(cluster, damaged: [1, 2, 3]);
+
+        cluster.Scheduler.Run(70);
+
+        Assert.All(cluster.Brokers, static broker => Assert.Empty(broker.Broker!.Faults.List()));
+    });
+
+    [Theory]
+    [InlineData(40, 2)]
+    [InlineData(FirstKept - 1, FirstKept)]
+    public void Tells_a_follower_of_the_previous_release_its_own_start_unless_it_is_too_far_behind(long end, long sent)
+    {
+        var request = new ReplicaRequest(Broker: 1, BrokerEpoch: 1, LeaderEpoch: 2, end, Synced: end, LastEpoch: 1) { LogStart = 2 };
+        var response = new LeaderResponse(new(request, ReplicaResult.Records, 40), FirstKept, HasMore: false) { IsStartUnchecked = true };
+        var writer = new KafkaWriter();
+
+        PeerMessages.Write(writer, default, response, PeerPurpose.FollowCompacted);
+
+        var reader = new KafkaReader(writer.Written);
+        Assert.Equal(sent, PeerMessages.ReadResponse(ref reader, 1, 1, PeerPurpose.FollowCompacted).Response.LogStart);
+        Assert.Equal(0, reader.Left);
+    }
+
+    private static ModelPartition Upgraded(SimulatedCluster cluster, int[] damaged)
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3]);
+        partition.Write(40);
+        cluster.Scheduler.Run(1);
+        UpgradeWithBroker3AsLeader(cluster, partition, damaged, static log => Damage(log, FirstKept));
+        return partition;
+    }
+
+    // A log that has started over at its end also lacks the epochs of its earlier records.
+    private static void Damage(PartitionLog log, long start)
+    {
+        if (start == log.End.Offset)
+        {
+            log.Restart(start);
+        }
+        else
+        {
+            log.Delete(start);
+        }
+    }
+
+    // The broker that stops last stays in sync, and leads when it is back.
+    private static void UpgradeWithBroker3AsLeader(
+        SimulatedCluster cluster, ModelPartition partition, int[] damaged, Action<PartitionLog> damage)
+    {
+        foreach (SimulatedBroker broker in cluster.Brokers[..3])
+        {
+            if (damaged.Contains(broker.Id))
+            {
+                broker.Process.Run(() => damage(LogOf(broker, partition)));
+            }
+
+            broker.Stop();
+            cluster.Until("it is fenced", () => !cluster.Managers.Metadata.IsAlive(broker.Id));
+        }
+
+        cluster.Network.Heal();
+        A_follower_without_its_first_records.StartUpgraded(cluster[3]);
+        cluster.Until("it leads", () => partition.State.Leader == 3);
+        Array.ForEach(cluster.Brokers[..2], A_follower_without_its_first_records.StartUpgraded);
+        cluster.Until("all are in sync", () => partition.State.InSync.Length == 3, 30);
+    }
+
+    private static void Move(SimulatedCluster cluster, ModelPartition partition, params int[] target)
+    {
+        partition.Move(target);
+        cluster.Until("it has moved", () => !partition.State.IsMoving && partition.State.Replicas.SequenceEqual(target), 30);
+    }
+
+    private static BrokerFault AwaitReport(SimulatedCluster cluster, int broker)
+    {
+        cluster.Until("it is reported", () => cluster.Reports(broker, Kind.MissingFirstRecords), 5);
+        return Assert.Single(cluster[broker].Broker!.Faults.List(), static f => f is { Kind: Kind.MissingFirstRecords, IsResolved: false });
+    }
+
+    private static PartitionLog LogOf(SimulatedBroker broker, ModelPartition partition) => broker.Broker!.Data.Get(partition.Id);
+}

@@ -45,7 +45,7 @@ internal static class PeerMessages
     /// <summary>Begins a connection.</summary>
     public static void WriteHello(KafkaWriter writer, BrokerIdentity self, PeerPurpose purpose, ClientPeer? client = null)
     {
-        writer.Int16(purpose == PeerPurpose.Version1 ? (short)1 : (short)2);
+        writer.Int16(VersionOf(purpose));
         if (purpose != PeerPurpose.Version1)
         {
             writer.Byte((sbyte)purpose);
@@ -65,13 +65,13 @@ internal static class PeerMessages
     {
         var reader = new KafkaReader(frame);
         short version = reader.Int16();
-        PeerPurpose purpose = version == 2 ? (PeerPurpose)reader.Byte() : PeerPurpose.Version1;
+        PeerPurpose purpose = version is 2 or 4 ? (PeerPurpose)reader.Byte() : PeerPurpose.Version1;
         (int broker, long epoch) = (reader.Int32(), reader.Int64());
         string cluster = reader.Text(isFlexible: false);
-        if (version is not (1 or 2) || cluster != clusterId)
+        if (version is not (1 or 2 or 4) || cluster != clusterId)
         {
             throw new KafkaFormatException(
-                $"broker {broker} uses protocol version {version} in cluster {cluster}; expected 1 or 2, and {clusterId}");
+                $"broker {broker} uses protocol version {version} in cluster {cluster}; expected 1, 2 or 4, and {clusterId}");
         }
 
         string host = reader.Text(isFlexible: false);
@@ -135,7 +135,7 @@ internal static class PeerMessages
 
         if (purpose >= PeerPurpose.FollowUncheckedStart)
         {
-            writer.Boolean(response.IsStartUnchecked);
+            writer.Boolean(response.IsStartUnchecked == true);
         }
     }
 
@@ -148,16 +148,26 @@ internal static class PeerMessages
         {
             PurgeableBefore = purpose >= PeerPurpose.FollowCompacted ? reader.Int64() : 0,
             PurgedBefore = purpose >= PeerPurpose.FollowCompacted ? reader.Int64() : 0,
-            IsStartUnchecked = purpose >= PeerPurpose.FollowUncheckedStart && reader.Boolean(),
+            IsStartUnchecked = purpose >= PeerPurpose.FollowUncheckedStart ? reader.Boolean() : null,
             IsUnchecked = purpose == PeerPurpose.Version1,
         });
     }
+
+    // Skep 0.3.0 does not refuse a purpose that it does not know, and would misread its requests after a downgrade.
+    // Version 3 is that of RelayHello.
+    private static short VersionOf(PeerPurpose purpose) => purpose switch
+    {
+        PeerPurpose.Version1 => 1,
+        PeerPurpose.FollowUncheckedStart => 4,
+        _ => 2,
+    };
 
     // A follower of Skep 0.3.0 deletes its records before any start that it is sent. In place of an unchecked one, it gets its own.
     private static long LogStartFor(PeerPurpose purpose, in LeaderResponse response)
     {
         ReplicaRequest request = response.Response.To;
-        bool wouldLoseRecords = response.IsStartUnchecked && purpose < PeerPurpose.FollowUncheckedStart && request.End >= response.LogStart;
+        bool wouldLoseRecords = purpose < PeerPurpose.FollowUncheckedStart && response.IsStartUnchecked == true
+            && request.End >= response.LogStart;
         return wouldLoseRecords ? Math.Min(request.LogStart, response.LogStart) : response.LogStart;
     }
 }

@@ -60,9 +60,7 @@ internal sealed partial class Replica
             DeleteBefore(offset);
             if (offset == Start && _log.IsStartUnchecked)
             {
-                // The client confirms that the records before the start are to be deleted.
-                _log.MarkStart(isUnchecked: false);
-                SendToFollowers();
+                ConfirmStart();
             }
 
             return (Start, 0);

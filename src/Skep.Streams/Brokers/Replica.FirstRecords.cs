@@ -62,34 +62,73 @@ internal sealed partial class Replica
         _log.AcceptStart();
     }
 
+    // The leader accepts a log that ends at its unchecked start without comparing epochs. Only committed records are certain to match.
+    private bool MayHaveDivergedBeforeStart(in LeaderResponse leader) =>
+        leader.IsStartUnchecked == true && !_isMatched && End == leader.LogStart && HighWatermark < End;
+
     private void StartOver(in LeaderResponse leader)
     {
         _log.Restart(leader.LogStart);
-        _log.MarkStart(leader.IsStartUnchecked);
+        _log.MarkStart(leader.IsStartUnchecked == true);
         _laterStart = null;
     }
 
     private void FollowStart(in LeaderResponse leader)
     {
-        if (!leader.IsStartUnchecked)
+        if (leader.IsStartUnchecked != true)
         {
             _log.Delete(leader.LogStart);
+        }
+
+        if (leader.IsStartUnchecked is { } isUnchecked && Start == leader.LogStart)
+        {
+            _log.MarkStart(isUnchecked);
         }
 
         _laterStart = Start > leader.LogStart ? (_laterStart?.Since ?? _clock(), leader.LogStart, State!.Leader) : null;
     }
 
-    // A follower that ends before this log's start cannot continue its own, and starts over.
-    private void NoteFollowerStart(ReplicaRequest request)
+    private void NoteFollowerStart(PartitionState state, ReplicaRequest request)
     {
+        if (!_log.IsStartUnchecked)
+        {
+            return;
+        }
+
         if (_earlierStart?.Broker == request.Broker)
         {
             _earlierStart = null;
         }
 
-        if (_log.IsStartUnchecked && request.End >= Start && request.LogStart < (_earlierStart?.Start ?? Start))
+        // A follower that ends before this log's start cannot continue its own, and starts over.
+        if (request.End >= Start && request.LogStart < (_earlierStart?.Start ?? Start))
         {
             _earlierStart = (request.LogStart, request.Broker);
         }
+
+        if (NoFollowerStartsEarlier(state))
+        {
+            ConfirmStart();
+        }
+    }
+
+    private bool NoFollowerStartsEarlier(PartitionState state)
+    {
+        foreach (int replica in state.Replicas)
+        {
+            if (replica != state.Leader && _followerStarts.GetValueOrDefault(replica) < Start)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    // From here on the records before this leader's start count as deleted.
+    private void ConfirmStart()
+    {
+        _log.MarkStart(isUnchecked: false);
+        SendToFollowers();
     }
 }

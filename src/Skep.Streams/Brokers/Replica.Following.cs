@@ -20,8 +20,8 @@ internal readonly record struct LeaderResponse(ReplicaResponse Response, long Lo
     /// <summary>Whether the leader is of Skep 0.2.0, which verifies nothing, and skips records that its log lacks.</summary>
     public bool IsUnchecked { get; init; }
 
-    /// <summary>Whether the leader's log may have lost the records before its start, so that a follower keeps them.</summary>
-    public bool IsStartUnchecked { get; init; }
+    /// <summary>Whether the leader may have lost the records before its start, so that a follower keeps them. Null from 0.3.0.</summary>
+    public bool? IsStartUnchecked { get; init; }
 
     /// <summary>The offset below which no replica needs tombstones and markers now.</summary>
     public long PurgeableBefore { get; init; }
@@ -114,7 +114,7 @@ internal sealed partial class Replica
             if (response.Result == ReplicaResult.Diverges)
             {
                 // A leader without a common epoch knows nothing of the records before its start.
-                long firstComparable = leader.IsStartUnchecked && response.Epoch == EpochHistory.None ? leader.LogStart : 0;
+                long firstComparable = leader.IsStartUnchecked == true && response.Epoch == EpochHistory.None ? leader.LogStart : 0;
                 _log.Truncate(Math.Max(firstComparable, follower.TruncationOffset(response, End)));
                 return null;
             }
@@ -122,7 +122,7 @@ internal sealed partial class Replica
             bool lacksFirstRecords = MayCopyAgain && Start > leader.LogStart;
             EndStartComparison();
             _copiedAgainFor = lacksFirstRecords ? new FirstRecords(leader.LogStart, Start, State!.Leader) : _copiedAgainFor;
-            if (lacksFirstRecords || MayMissTombstones(leader))
+            if (lacksFirstRecords || MayHaveDivergedBeforeStart(leader) || MayMissTombstones(leader))
             {
                 StartOver(leader);
                 return null;

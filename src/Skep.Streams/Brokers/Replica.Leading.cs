@@ -53,7 +53,7 @@ internal sealed partial class Replica
             {
                 _followerStarts[request.Broker] = request.LogStart;
                 _followersExpired[request.Broker] = request.ExpiredBefore;
-                NoteFollowerStart(request);
+                NoteFollowerStart(leader.State, request);
             }
 
             Commit();

@@ -111,7 +111,7 @@ internal sealed partial class Replica
             bool wasUnfit = IsUnfit;
             (_self, State) = (self, state);
             _fullFollowers.IntersectWith(state.Replicas);
-            _comparesStart |= isOtherEpoch && _log.IsStartUnchecked;
+            _comparesStart |= isOtherEpoch && _log.IsStartUnchecked && !state.Suspect.Contains(self.Id);
             if (state.InSync.Contains(self.Id) || state.Eligible.Contains(self.Id))
             {
                 // Others rely on this log now, so it must not start over.

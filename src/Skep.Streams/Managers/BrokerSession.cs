@@ -17,6 +17,7 @@ internal sealed class BrokerSession : IDisposable
     private const int MaxWaiting = 65_536;
     private const int MaxRecords = 5_000;
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ConfirmationTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(30);
     private static readonly WriteOptions MoreFollows = new(WriteFlags.BufferHint);
 
@@ -184,6 +185,7 @@ internal sealed class BrokerSession : IDisposable
             (_broker, _epoch, _isStopping) = (known.Id, known.Record.Epoch, true);
             if (known.Record.IsAlive)
             {
+                await ConfirmAsync(start, from, to);
                 await ProposeAsync(new StreamsCommand { Miss = new BrokerEpoch { Broker = _broker, Epoch = _epoch } });
             }
         }
@@ -194,11 +196,7 @@ internal sealed class BrokerSession : IDisposable
         else
         {
             var registration = new StartBroker { NodeId = nodeId, Start = start, ServedEpoch = known?.Record.ServedEpoch ?? 0 };
-            if (start.Level >= StreamsLevel.Fourth)
-            {
-                await ConfirmStartAsync(from, to);
-            }
-
+            await ConfirmAsync(start, from, to);
             (_broker, _epoch) = await RegisterAsync(registration);
         }
 
@@ -214,9 +212,14 @@ internal sealed class BrokerSession : IDisposable
 
     // A frozen manager may forward a start message long after the broker has given up on it, and has registered through another one.
     // The message would then describe an older data directory, which counts as lost data.
-    private async Task ConfirmStartAsync(IAsyncStreamReader<BrokerMessage> from, IServerStreamWriter<ManagersMessage> to)
+    private async Task ConfirmAsync(BrokerStart start, IAsyncStreamReader<BrokerMessage> from, IServerStreamWriter<ManagersMessage> to)
     {
-        using var timeout = new CancellationTokenSource(RequestTimeout, _time);
+        if (start.Level < StreamsLevel.Fourth)
+        {
+            return;
+        }
+
+        using var timeout = new CancellationTokenSource(ConfirmationTimeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _ended);
         await to.WriteAsync(new ManagersMessage { ConfirmStart = true }, either.Token);
         bool hasResponded = await from.MoveNext(either.Token);

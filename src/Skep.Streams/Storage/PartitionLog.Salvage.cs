@@ -10,7 +10,7 @@ internal sealed partial class PartitionLog
 
     /// <summary>
     /// Whether Skep 0.3.0 set the start, here or in the log that this one was copied from. That release could take the loss of records
-    /// for a deletion, so other replicas keep what they have before this start. The next deletion ends the doubt.
+    /// for a deletion, so other replicas keep their earlier records. The doubt ends when none has any, or with a deletion.
     /// </summary>
     public bool IsStartUnchecked { get; set; }
 

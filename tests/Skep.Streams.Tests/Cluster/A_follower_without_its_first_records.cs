@@ -110,17 +110,14 @@ public sealed class A_follower_without_its_first_records
     });
 
     [Fact]
-    public void Is_in_doubt_only_until_the_next_deletion() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    public void Is_checked_only_once() => SimulatedCluster.ForSeeds(3, 3, cluster =>
     {
         ModelPartition partition = WithoutFirstRecordsOnBroker3(cluster);
         partition.AtALeader(static leader => leader.Delete(FirstKept));
         StopBroker3(cluster, partition);
         StartUpgraded(cluster[3]);
-        cluster.Scheduler.Run(5);
         Assert.True(LogOf(cluster[3], partition).IsStartUnchecked);
-
-        partition.AtALeader(static leader => leader.Delete(FirstKept + 1));
-        cluster.Until("it has stored the deletion", () => LogOf(cluster[3], partition).SyncedStart == FirstKept + 1);
+        cluster.Scheduler.Run(5);
 
         cluster[3].LosePower();
         cluster[3].Start();

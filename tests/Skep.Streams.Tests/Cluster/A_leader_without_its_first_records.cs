@@ -60,6 +60,29 @@ public sealed class A_leader_without_its_first_records
     });
 
     [Fact]
+    public void Does_not_let_a_follower_keep_uncommitted_records_before_its_start() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3]);
+        partition.Write(10);
+        cluster.Scheduler.Run(1);
+        cluster.CutOff(1);
+        for (int i = 0; i < 20; i++)
+        {
+            partition.Produce();
+        }
+
+        cluster.Until("broker 2 leads", () => partition.State.Leader == 2);
+        cluster[1].Stop();
+        partition.Write(1);
+        cluster.Scheduler.Run(1);
+        long start = LogOf(cluster[3], partition).End.Offset;
+
+        UpgradeWithBroker3AsLeader(cluster, partition, damaged: [2, 3], log => Damage(log, start));
+
+        Assert.Equal(start, LogOf(cluster[1], partition).Start);
+    });
+
+    [Fact]
     public void Passes_its_doubt_on_to_the_replicas_that_copy_its_log() => SimulatedCluster.ForSeeds(5, 4, cluster =>
     {
         ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
@@ -83,23 +106,26 @@ public sealed class A_leader_without_its_first_records
     [InlineData(FirstKept + 1)]
     public void Has_its_followers_delete_them_when_a_client_asks_for_it(long before) => SimulatedCluster.ForSeeds(3, 3, cluster =>
     {
-        ModelPartition partition = Upgraded(cluster, damaged: [3]);
+        ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
         AwaitReport(cluster, 3);
 
         partition.AtALeader(leader => leader.Delete(before));
 
         cluster.Until("it is resolved", () => !cluster.Reports(3, Kind.MissingFirstRecords));
-        cluster.Until("all have deleted them", () => cluster.Brokers.All(broker => LogOf(broker, partition).Start == before));
+        cluster.Until(
+            "all have deleted them",
+            () => cluster.Brokers.All(broker => LogOf(broker, partition) is { IsStartUnchecked: false } log && log.Start == before));
     });
 
     [Fact]
     public void Is_not_reported_if_all_replicas_have_deleted_them() => SimulatedCluster.ForSeeds(3, 3, cluster =>
     {
-        Upgraded(cluster, damaged: [1, 2, 3]);
+        ModelPartition partition = Upgraded(cluster, damaged: [1, 2, 3]);
 
         cluster.Scheduler.Run(70);
 
         Assert.All(cluster.Brokers, static broker => Assert.Empty(broker.Broker!.Faults.List()));
+        Assert.All(cluster.Brokers, broker => Assert.False(LogOf(broker, partition).IsStartUnchecked));
     });
 
     [Theory]

@@ -248,7 +248,11 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
             var record = new Record(BitConverter.ToInt32(records.Current.Value), batch.BaseTimestamp + records.Current.TimestampDelta);
             Assert.True(_known.TryAdd(offset, record) || _known[offset] == record, $"{id} had {_known[offset]} at {offset}, now {record}");
             _offsets.TryAdd(record.Value, offset);
-            Assert.True(_offsets[record.Value] == offset, $"{id} has {record} twice: at {_offsets[record.Value]} and {offset}");
+
+            // A replica that has started its log over does not know the batches that were deleted before, as in Kafka.
+            long other = _offsets[record.Value];
+            bool isRetryOfDeleted = batch.ProducerId >= 0 && Math.Min(other, offset) < _highestLeaderStart;
+            Assert.True(other == offset || isRetryOfDeleted, $"{id} has {record} twice: at {other} and {offset}");
         }
     }
 

@@ -288,13 +288,13 @@ internal sealed partial class LocalBroker
             FirstRecords? repaired = replica.TakeReasonToCopyAgain();
             if ((repaired ?? replica.MissingFirstRecords) is var (from, to, holder))
             {
-                var fault = new FaultKey(Kind.MissingFirstRecords, replica.Id, from, to);
-                faults.Add(fault);
-                if (!_missingFirstRecords.Contains(fault))
-                {
-                    Faults.Raise(fault, $"broker {holder} has them");
-                }
+                faults.Add(new FaultKey(Kind.MissingFirstRecords, replica.Id, from, to, holder));
             }
+        }
+
+        foreach (FaultKey found in faults.Except(_missingFirstRecords))
+        {
+            Faults.Raise(found, $"broker {found.Peer} has them");
         }
 
         foreach (FaultKey over in _missingFirstRecords.Except(faults))

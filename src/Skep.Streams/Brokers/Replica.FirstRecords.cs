@@ -35,9 +35,13 @@ internal sealed partial class Replica
                     return new FirstRecords(followerStart, Start, follower);
                 }
 
-                return _laterStart is var (since, leaderStart, leader) && leaderStart < Start && _clock() - since >= MaxTimeWithLaterStart
-                    ? new FirstRecords(leaderStart, Start, leader)
-                    : null;
+                if (_laterStart is not var (since, leaderStart, leader) || leaderStart >= Start)
+                {
+                    return null;
+                }
+
+                bool isDue = _log.IsStartUnchecked || _clock() - since >= MaxTimeWithLaterStart;
+                return isDue ? new FirstRecords(leaderStart, Start, leader) : null;
             }
         }
     }
@@ -55,6 +59,29 @@ internal sealed partial class Replica
             return records;
         }
     }
+
+    // A move removes replicas once the others are in sync. So none joins with a copy of this log while a follower may have more.
+    private bool MayReplaceFirstRecords(PartitionState state, ReplicaRequest request)
+    {
+        if (!_log.IsStartUnchecked || !state.IsMoving || state.InSync.Contains(request.Broker))
+        {
+            return false;
+        }
+
+        foreach (int replica in state.InSync)
+        {
+            if (replica != state.Leader && !_followerStarts.ContainsKey(replica))
+            {
+                return true;
+            }
+        }
+
+        return request.LogStart > _earlierStart?.Start;
+    }
+
+    // Whether a move waits for this leader to resign, so that the new replicas copy the follower that has more.
+    private bool BlocksMove(PartitionState state) =>
+        _log.IsStartUnchecked && state.IsMoving && _earlierStart is var (_, follower) && state.InSync.Contains(follower);
 
     private void EndStartComparison()
     {

@@ -47,7 +47,8 @@ internal sealed partial class Replica
 
             // A follower that still has deleted records does not join the in-sync replicas.
             bool hasDeleted = request.LogStart >= Start || (_log.IsStartUnchecked && request.End >= Start);
-            bool countsAsProgress = (hasDeleted && !SkipsFirstRecords(leader, request)) || leader.State.InSync.Contains(request.Broker);
+            bool mayJoin = hasDeleted && !SkipsFirstRecords(leader, request) && !MayReplaceFirstRecords(leader.State, request);
+            bool countsAsProgress = mayJoin || leader.State.InSync.Contains(request.Broker);
             ReplicaResponse response = countsAsProgress ? leader.Fetch(request, _clock()) : Respond(leader, request);
             if (response.Result == ReplicaResult.Records)
             {
@@ -81,7 +82,7 @@ internal sealed partial class Replica
             {
                 if (waiting.Link == link)
                 {
-                    _leader?.Fetch(waiting.Request, _clock());
+                    HearWaiting(waiting.Request);
                     _followers.Remove(broker);
                     _needsTick = true;
                 }
@@ -159,12 +160,20 @@ internal sealed partial class Replica
         .Where(r => r != _self!.Id && leader.WaitsFor(r, _clock()))
         .Select(r => _followerStarts.GetValueOrDefault(r)).Append(_log.SyncedStart).Min();
 
-    // A follower that waits has everything up to now, however old its request is.
     private void HearFollowers()
     {
         foreach ((_, ReplicaRequest request) in _followers.Values)
         {
-            _leader!.Fetch(request, _clock());
+            HearWaiting(request);
+        }
+    }
+
+    // A follower that waits has everything up to now, however old its request is.
+    private void HearWaiting(ReplicaRequest request)
+    {
+        if (_leader is { } leader && !MayReplaceFirstRecords(leader.State, request))
+        {
+            leader.Fetch(request, _clock());
         }
     }
 

@@ -197,7 +197,7 @@ internal sealed partial class Replica
             _syncing = _log.Synced.Offset >= Math.Min(_syncing.End, End) ? (End, now) : _syncing;
             if (_leader is { } leader)
             {
-                (leader.MayResign, leader.WantsToResign) = (mayResign, IsUnfit || now - _syncing.Since > MaxLag);
+                (leader.MayResign, leader.WantsToResign) = (mayResign, IsUnfit || BlocksMove(leader.State) || now - _syncing.Since > MaxLag);
                 HearFollowers();
                 change = leader.Propose(now);
                 Commit();
@@ -299,10 +299,11 @@ internal sealed partial class Replica
         _followers.Clear();
         _followerStarts.Clear();
         _fullFollowers.Clear();
-        (_lastFetches, IsIsolated, _earlierStart) = (null, false, null);
+        (_lastFetches, IsIsolated) = (null, false);
 
         // Time without a leader proves nothing about the log's start. What is reported already stays reported.
-        _laterStart = MissingFirstRecords is null ? null : _laterStart;
+        _laterStart = MissingFirstRecords is var (from, _, holder) ? (_laterStart?.Since ?? _clock(), from, holder) : null;
+        _earlierStart = null;
         EndWaits(error);
     }
 

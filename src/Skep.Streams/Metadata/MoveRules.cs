@@ -24,6 +24,8 @@ internal static class MoveRules
             return new Outcome(KafkaError.InvalidRequest, "the partition was changed concurrently; try again");
         }
 
+        StreamsRecord MoveTo(ImmutableArray<int> target) => StreamsRules.RecordOf(now, topic, index, PartitionMoves.Begin(
+            state, target, command.Reason, now.IsAlive, keepsEligible: now.Level >= StreamsLevel.Fourth));
         if (command.Target.Count == 0)
         {
             if (!state.IsMoving)
@@ -31,7 +33,7 @@ internal static class MoveRules
                 return new Outcome(KafkaError.NoReassignmentInProgress, "no reassignment is in progress for the partition");
             }
 
-            changes.Records.Add(StreamsRules.RecordOf(now, topic, index, PartitionMoves.Cancel(state, command.Reason, now.IsAlive)));
+            changes.Records.Add(MoveTo(state.Before));
             return default;
         }
 
@@ -42,8 +44,7 @@ internal static class MoveRules
 
         if (!(state.IsMoving ? state.Target : state.Replicas).SequenceEqual(command.Target))
         {
-            changes.Records.Add(
-                StreamsRules.RecordOf(now, topic, index, PartitionMoves.Begin(state, [.. command.Target], command.Reason, now.IsAlive)));
+            changes.Records.Add(MoveTo([.. command.Target]));
         }
 
         return default;

@@ -12,13 +12,19 @@ public static class PartitionMoves
     /// <param name="target">The wanted replicas, the preferred leader first.</param>
     /// <param name="reason">Why the managers want it; empty if an operator does.</param>
     /// <param name="isAlive">Whether a broker is alive.</param>
-    public static PartitionState Begin(PartitionState state, ImmutableArray<int> target, string reason, Func<int, bool> isAlive)
+    public static PartitionState Begin(PartitionState state, ImmutableArray<int> target, string reason, Func<int, bool> isAlive) =>
+        Begin(state, target, reason, isAlive, keepsEligible: false);
+
+    /// <summary>The same, where eligible and suspect replicas may stay until the move ends, as in-sync ones do.</summary>
+    internal static PartitionState Begin(
+        PartitionState state, ImmutableArray<int> target, string reason, Func<int, bool> isAlive, bool keepsEligible)
     {
         ImmutableArray<int> before = state.IsMoving ? state.Before : state.Replicas;
 
         // A replica that a former target added stays if it is in sync: acknowledged records may depend on it.
+        bool IsNeeded(int r) => state.InSync.Contains(r) || (keepsEligible && (state.Eligible.Contains(r) || state.Suspect.Contains(r)));
         ImmutableArray<int> replicas =
-            [.. target, .. state.Replicas.Where(r => !target.Contains(r) && (before.Contains(r) || state.InSync.Contains(r)))];
+            [.. target, .. state.Replicas.Where(r => !target.Contains(r) && (before.Contains(r) || IsNeeded(r)))];
         return PartitionDecisions.Elect(
             With(state, replicas) with { Target = target, Before = before, Reason = reason, Version = state.Version + 1 }, isAlive);
     }

@@ -1,5 +1,6 @@
 using Skep.Kafka;
 using Skep.Streams.Brokers;
+using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.Streams.Storage;
 using BrokerFault = Skep.V1.BrokerFault;
@@ -82,23 +83,87 @@ public sealed class A_leader_without_its_first_records
         Assert.Equal(start, LogOf(cluster[1], partition).Start);
     });
 
-    [Fact]
-    public void Passes_its_doubt_on_to_the_replicas_that_copy_its_log() => SimulatedCluster.ForSeeds(5, 4, cluster =>
+    [Theory]
+    [InlineData(new[] { 3, 2, 4 })]
+    [InlineData(new[] { 4, 3 })]
+    [InlineData(new[] { 4 })]
+    public void Lets_a_move_end_only_when_a_remaining_replica_has_them(int[] target) => SimulatedCluster.ForSeeds(10, 4, cluster =>
     {
         ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
-        Move(cluster, partition, 3, 4, 2, 1);
-        cluster.Scheduler.Run(3);
-        cluster[4].LosePower();
-        cluster.Heal();
-        cluster.Until("all are in sync", () => partition.State.InSync.Length == 4 && cluster.Managers.Metadata.IsAlive(4), 30);
 
-        foreach (int[] replicas in (int[][])[[4, 2, 1], [2, 1]])
+        Move(cluster, partition, target);
+
+        partition.Write(1, withinSeconds: 20);
+        Assert.Equal(0, LogOf(cluster[4], partition).Start);
+    });
+
+    [Fact]
+    public void Keeps_a_move_waiting_while_the_replica_that_has_them_is_down() => SimulatedCluster.ForSeeds(5, 4, cluster =>
+    {
+        ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+        cluster[1].Kill();
+        cluster.Until("it is fenced", () => !partition.State.InSync.Contains(1));
+
+        partition.Move(3, 2, 4);
+        cluster.Scheduler.Run(20);
+        Assert.Contains(1, partition.State.Replicas);
+        Assert.Equal("broker 1 has them", AwaitReport(cluster, 3).Detail);
+
+        cluster.Heal();
+        cluster.Until("it has moved", () => !partition.State.IsMoving, 30);
+        Assert.Equal(0, LogOf(cluster[4], partition).Start);
+    });
+
+    [Fact]
+    public void Makes_the_managers_refuse_to_remove_the_replica_that_has_them() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    {
+        ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+        AwaitReport(cluster, 3);
+        var request = new AlterPartitionReassignmentsRequest
         {
-            Move(cluster, partition, replicas);
-            partition.Write(1, withinSeconds: 20);
-            Assert.Equal("broker 1 has them", AwaitReport(cluster, partition.State.Leader).Detail);
-            Assert.Equal(0, LogOf(cluster[1], partition).Start);
-        }
+            Topics = [new ReassignTopic { Name = "topic1", Partitions = [new ReassignPartition { Index = 0, Replicas = [3, 2] }] }],
+        };
+
+        AlterPartitionReassignmentsResponse? response = cluster.ClientOf(3).Ask<AlterPartitionReassignmentsResponse>(1, request);
+
+        Assert.Equal(
+            "broker 1 has offsets 0 to 9, which broker 3 lacks: keep broker 1, and remove broker 3 first",
+            response!.Responses[0].Partitions[0].ErrorMessage);
+        Assert.Contains(1, partition.State.Replicas);
+    });
+
+    [Fact]
+    public void Stays_reported_when_it_becomes_a_follower_and_after_its_restart() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    {
+        ModelPartition partition = Upgraded(cluster, damaged: [3]);
+        AwaitReport(cluster, 3);
+
+        Move(cluster, partition, 1, 2, 3);
+        cluster.Managers.Propose(new() { Elect = new() { Partition = new() { Topic = Wire.Bytes(partition.Id.Topic) } } });
+        Assert.False(cluster.Scheduler.RunUntil(() => !cluster.Reports(3, Kind.MissingFirstRecords), 5));
+        Assert.Equal((1, "broker 1 has them"), (partition.State.Leader, AwaitReport(cluster, 3).Detail));
+
+        cluster[3].Kill();
+        cluster[3].Start();
+        cluster.Scheduler.Run(3);
+        Assert.True(LogOf(cluster[3], partition).Start == 0 || cluster.Reports(3, Kind.MissingFirstRecords));
+    });
+
+    [Fact]
+    public void Passes_its_doubt_on_to_a_replica_that_copies_its_log() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    {
+        ModelPartition partition = Upgraded(cluster, damaged: [3]);
+        cluster[2].Kill();
+        cluster[2].Disk = new SimulatedDisk();
+        cluster[2].Start();
+        cluster.Until("it has copied the log", () => LogOf(cluster[2], partition).Start == FirstKept);
+        cluster.Until("it is in sync", () => partition.State.InSync.Contains(2));
+
+        Move(cluster, partition, 2, 1);
+
+        partition.Write(1, withinSeconds: 20);
+        Assert.Equal("broker 1 has them", AwaitReport(cluster, 2).Detail);
+        Assert.Equal(0, LogOf(cluster[1], partition).Start);
     });
 
     [Theory]

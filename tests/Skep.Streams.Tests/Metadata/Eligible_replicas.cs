@@ -96,6 +96,25 @@ public sealed class Eligible_replicas
         Assert.Empty(_managers.Partition(1).Suspect);
     }
 
+    [Theory]
+    [InlineData(StreamsLevel.Third, new int[0])]
+    [InlineData(StreamsLevel.Fourth, new[] { 4 })]
+    public void Stay_replicas_when_the_move_that_added_them_is_cancelled(int level, int[] eligible)
+    {
+        _managers.Do(new StreamsCommand { SetLevel = level });
+        _managers.StartBrokers(5);
+        _managers.Create("a", 1, [1, 2, 3]);
+        _managers.Move(1, 1, 4, 5);
+        _managers.ChangeInSync(1, 0, 1, 4);
+        _managers.Miss(4);
+
+        _managers.Move(1);
+
+        Assert.Equal(eligible, _managers.Partition(1).Eligible);
+        _managers.ChangeInSync(1, 0, 1, 2, 3);
+        Assert.Equal([1, 2, 3], _managers.Partition(1).Replicas);
+    }
+
     private void DieOneByOne(int level)
     {
         _managers.Do(new StreamsCommand { SetLevel = level });

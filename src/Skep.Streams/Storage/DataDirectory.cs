@@ -37,10 +37,10 @@ internal sealed class DataDirectory : IDisposable
         }
 
         _logs = new ConcurrentDictionary<PartitionId, PartitionLog>(recovery.Logs);
-        recovery.DeleteStrayFiles();
+        recovery.DeleteStrayFiles(keepsDeletedRecords: true);
         Disk.SyncDirectory();
         _aborted = new AbortedFiles(context, options.AbortedPerFile);
-        WritePartitions(recovery.NextJournal, hasJournal: false);
+        EndRecovery(recovery);
         JournalSizes sizes = options.Sizes ?? JournalSizes.For(Space.Capacity);
         _files = new JournalFiles(Disk, Space, recovery.NextJournal, sizes);
         WritePartitions(recovery.NextJournal, hasJournal: true);
@@ -211,6 +211,22 @@ internal sealed class DataDirectory : IDisposable
             _checkpointed = long.MaxValue;
             _files.Dispose();
         }
+    }
+
+    // Until the list is written, a crash replays the same journal, which needs the segments whose records it deletes later.
+    private void EndRecovery(DataRecovery recovery)
+    {
+        try
+        {
+            WritePartitions(recovery.NextJournal, hasJournal: false);
+        }
+        catch (DiskException e) when (e.IsFull)
+        {
+            recovery.DeleteStrayFiles(keepsDeletedRecords: false);
+            WritePartitions(recovery.NextJournal, hasJournal: false);
+        }
+
+        recovery.DeleteStrayFiles(keepsDeletedRecords: false);
     }
 
     private void CheckpointWithAnySpace(long full)

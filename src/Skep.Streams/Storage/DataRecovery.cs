@@ -97,7 +97,8 @@ internal sealed class DataRecovery
     }
 
     /// <summary>Deletes segments that were truncated or deleted when the broker died. Files of unknown partitions are kept.</summary>
-    public void DeleteStrayFiles()
+    /// <param name="keepsDeletedRecords">Whether to keep the segments before the start of a log.</param>
+    public void DeleteStrayFiles(bool keepsDeletedRecords)
     {
         foreach (IGrouping<PartitionId?, string> files in _context.Disk.List().GroupBy(LogSegment.PartitionOf))
         {
@@ -105,7 +106,11 @@ internal sealed class DataRecovery
             {
                 foreach (string name in files.Except(log?.FileNames ?? []))
                 {
-                    _context.Disk.Delete(name);
+                    bool isKept = keepsDeletedRecords && LogSegment.Parse(name)?.BaseOffset < log?.Start;
+                    if (!isKept)
+                    {
+                        _context.Disk.Delete(name);
+                    }
                 }
             }
         }

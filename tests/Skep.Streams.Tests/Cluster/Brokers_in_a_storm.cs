@@ -42,6 +42,12 @@ public sealed class Brokers_in_a_storm
     [InlineData(81000337)]
     public void Elect_another_suspect_replica_when_the_longest_log_is_lost_too(int seed) => SimulatedCluster.Replay(seed, brokers: 4, Run);
 
+    [Theory]
+    [InlineData(6007649)]
+    [InlineData(6009558)]
+    public void Lose_nothing_when_the_operator_elects_another_log_than_a_salvaged_one(int seed) =>
+        SimulatedCluster.Run(seed, brokers: 4, Run);
+
     [Fact]
     public void Do_the_same_with_the_same_seed()
     {
@@ -66,7 +72,8 @@ public sealed class Brokers_in_a_storm
         new Storm(cluster).Run(seconds: 70);
 
         cluster.Heal();
-        cluster.Partitions.ForEach(static p => p.Write(batches: 1, withinSeconds: 20));
+        cluster.ElectAsAdvised();
+        cluster.Partitions.ForEach(static p => p.Write(batches: 1, withinSeconds: 16));
         cluster.Partitions.ForEach(static p => p.CheckAllReplicas());
     }
 }

@@ -244,6 +244,7 @@ public sealed class Compacted_partitions
         new Storm(cluster) { Clients = keyed.Work }.Run(seconds: 60);
 
         cluster.Heal();
+        cluster.ElectAsAdvised();
         return keyed;
     }
 

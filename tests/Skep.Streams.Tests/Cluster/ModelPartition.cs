@@ -233,10 +233,11 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         Replica[] replicas = [.. State.Replicas.Select(broker => cluster[broker].Broker?.Find(id)).OfType<Replica>()];
         Replica[] holders = [.. replicas.Where(replica => replica.Start < to && replica.End > from)];
         bool wasDeleted = _highestLeaderStart >= to || replicas.Any(replica => replica.Start >= to);
-        return wasDeleted && holders.Any(replica => Gap(replica)?.State == MissingState.Lost)
-            && holders.All(replica => Gap(replica) is not null);
+        return wasDeleted && holders.Any(replica => Covers(replica.Missing.Where(static range => range.State == MissingState.Lost)))
+            && holders.All(replica => Covers(replica.Missing));
 
-        MissingRange? Gap(Replica replica) => replica.Missing.FirstOrDefault(range => range.From <= from && range.To >= to);
+        bool Covers(IEnumerable<MissingRange> ranges) =>
+            ranges.Sum(range => Math.Max(0, Math.Min(range.To, to) - Math.Max(range.From, from))) == to - from;
     }
 
     private void Learn(in RecordBatch batch, long baseOffset)

@@ -132,6 +132,33 @@ internal sealed class SimulatedCluster
         }
     }
 
+    /// <summary>
+    /// The managers leave the election to the operator if the longest log was salvaged and starts after another. This follows the advice
+    /// that keeps the first records, where the status gives it.
+    /// </summary>
+    public void ElectAsAdvised()
+    {
+        foreach (ModelPartition partition in Partitions)
+        {
+            Topic TopicNow() => Managers.Metadata.Find(partition.Id.Topic)!;
+            SalvagedLog? Salvaged() => Managers.Leader.Service.Reports.RiskOf(Managers.Metadata, TopicNow(), 0).Salvaged;
+            Scheduler.Run(2);
+            if (partition.State.Leader != PartitionState.NoLeader || Salvaged() is not { Broker: var broker })
+            {
+                continue;
+            }
+
+            Assert.Contains(
+                Managers.Leader.Service.Findings().OfCluster().Findings,
+                finding => finding.Text.Contains($"To keep them, stop broker {broker},", StringComparison.Ordinal));
+            this[broker].Stop();
+            Until("it is fenced", () => !Managers.Metadata.IsAlive(broker));
+            Managers.Propose(Managers.Leader.Service.Reports.ElectLongest(Managers.Metadata, TopicNow(), 0)!);
+            Until("another one leads", () => partition.State.Leader != PartitionState.NoLeader);
+            this[broker].Start();
+        }
+    }
+
     private void Trace(ModelPartition partition, PartitionState? known)
     {
         if (partition.State.Version != known?.Version)

@@ -331,7 +331,7 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             if ((i >= known.Length || !ReferenceEquals(known[i], topic.Partitions[i])) && topic.Partitions[i].Replicas.Contains(Self!.Id))
             {
                 var id = new PartitionId(topic.Id, i);
-                Replica replica = _replicas.GetOrAdd(id, static (id, me) => new Replica(me._directory.Get(id), () => me.Now), this);
+                Replica replica = _replicas.GetOrAdd(id, static (id, me) => me.NewReplica(id), this);
                 try
                 {
                     replica.Learn(Self, topic);
@@ -346,6 +346,11 @@ internal sealed partial class LocalBroker : IManagersListener, IAsyncDisposable
             }
         }
     }
+
+    private Replica NewReplica(PartitionId id) => new(_directory.Get(id), () => Now)
+    {
+        StandingOf = broker => Metadata.Brokers.GetValueOrDefault(broker)?.Standing ?? BrokerStanding.Active,
+    };
 
     // One connection to each broker that leads something here.
     private void Follow(Replica replica)

@@ -1,4 +1,5 @@
 using Skep.Streams.Replication;
+using Skep.V1;
 
 namespace Skep.Streams.Brokers;
 
@@ -22,6 +23,9 @@ internal sealed partial class Replica
 
     // The records for which this log is copied again, until the broker has reported that.
     private FirstRecords? _copiedAgainFor;
+
+    /// <summary>Returns the standing of a broker, which tells whether to wait for its return.</summary>
+    public Func<int, BrokerStanding> StandingOf { get; init; } = static _ => BrokerStanding.Active;
 
     /// <summary>The records before this log's start that another replica keeps; null if there are none.</summary>
     public FirstRecords? MissingFirstRecords
@@ -68,15 +72,25 @@ internal sealed partial class Replica
             return false;
         }
 
-        foreach (int replica in state.InSync)
+        foreach (int replica in state.Before)
         {
-            if (replica != state.Leader && !_followerStarts.ContainsKey(replica))
+            bool isUnknown = replica != state.Leader && replica != request.Broker && !_followerStarts.ContainsKey(replica);
+            if (isUnknown && StandingOf(replica) is BrokerStanding.Active or BrokerStanding.Drained)
             {
                 return true;
             }
         }
 
-        return request.LogStart > _earlierStart?.Start;
+        return _earlierStart is var (start, holder) && request.LogStart > start && StandingOf(holder) != BrokerStanding.Removed;
+    }
+
+    // The broker that had more may be the former leader, and down.
+    private void LeadWithKnownStarts(PartitionState state)
+    {
+        FirstRecords? missing = _log.IsStartUnchecked ? MissingFirstRecords : null;
+        _earlierStart = missing is var (from, _, holder) && state.Replicas.Contains(holder) ? (from, holder) : null;
+        _laterStart = null;
+        _leader!.UncheckedStart = _log.IsStartUnchecked ? Start : null;
     }
 
     // Whether a move waits for this leader to resign, so that the new replicas copy the follower that has more.

@@ -138,7 +138,6 @@ internal sealed partial class Replica
                 // It stays the leader in a new epoch, so pending writes keep waiting.
                 _followers.Clear();
                 _followerStarts.Clear();
-                _earlierStart = null;
             }
             else
             {
@@ -149,8 +148,8 @@ internal sealed partial class Replica
             {
                 var settings = new ReplicationSettings(topic.MinInSync(Id.Index), MaxLag);
                 _leader = new PartitionLeader(self.Id, self.Epoch, state, _log.Epochs, End, settings, _clock());
-                _leader.UncheckedStart = _log.IsStartUnchecked ? Start : null;
-                (_epochStart, _laterStart) = (End, null);
+                _epochStart = End;
+                LeadWithKnownStarts(state);
                 _leader.Sync(_log.Synced.Offset, _clock());
                 DeleteBefore(state.MinStartOffset);
                 Commit();

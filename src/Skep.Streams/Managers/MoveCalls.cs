@@ -160,7 +160,8 @@ internal sealed class MoveCalls(
         {
             BrokerFault? fault = FaultsOf(broker)?.FirstOrDefault(
                 f => f is { Kind: BrokerFault.Types.Kind.MissingFirstRecords, IsResolved: false } && partition.Equals(f.Partition));
-            if (fault is not null && now.IsAlive(fault.Peer) && !target.Contains(fault.Peer))
+            if (fault is not null && !target.Contains(fault.Peer)
+                && now.Brokers.GetValueOrDefault(fault.Peer) is { Standing: not BrokerStanding.Removed })
             {
                 return new Outcome(
                     KafkaError.InvalidReplicaAssignment,

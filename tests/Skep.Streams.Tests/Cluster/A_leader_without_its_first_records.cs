@@ -4,6 +4,7 @@ using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.Streams.Storage;
 using BrokerFault = Skep.V1.BrokerFault;
+using BrokerStanding = Skep.V1.BrokerStanding;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Streams.Tests.Cluster;
@@ -114,11 +115,66 @@ public sealed class A_leader_without_its_first_records
         Assert.Equal(0, LogOf(cluster[4], partition).Start);
     });
 
-    [Fact]
-    public void Makes_the_managers_refuse_to_remove_the_replica_that_has_them() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Keeps_a_move_waiting_after_it_has_replaced_the_frozen_leader_that_has_them(bool restarts) =>
+        SimulatedCluster.ForSeeds(5, 4, cluster =>
+        {
+            ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+            ElectPreferred(cluster, partition);
+            cluster.Scheduler.Run(2);
+            cluster[1].Process.Freeze();
+            cluster.Until("another one leads", () => partition.State.Leader == 2);
+            cluster.Scheduler.Run(2);
+            Assert.Equal("broker 1 has them", AwaitReport(cluster, 2).Detail);
+            foreach (SimulatedBroker broker in restarts ? cluster.Brokers[1..3] : [])
+            {
+                broker.Kill();
+                broker.Start();
+            }
+
+            partition.Move(2, 3, 4);
+            cluster.Scheduler.Run(20);
+            Assert.Contains(1, partition.State.Replicas);
+
+            cluster.Heal();
+            cluster.Until("it has moved", () => !partition.State.IsMoving, 30);
+            Assert.Contains(partition.State.Replicas, broker => LogOf(cluster[broker], partition).Start == 0);
+        });
+
+    [Theory]
+    [InlineData(false, BrokerStanding.Lost)]
+    [InlineData(true, BrokerStanding.Removed)]
+    public void Lets_a_move_replace_a_broker_that_is_gone(bool isKnownToHaveThem, BrokerStanding standing) =>
+        SimulatedCluster.ForSeeds(3, 4, cluster =>
+        {
+            ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+            cluster[1].Kill();
+            foreach (SimulatedBroker broker in isKnownToHaveThem ? [] : cluster.Brokers[1..3])
+            {
+                broker.Kill();
+                broker.Start();
+            }
+
+            cluster.Managers.Standings[cluster[1].Machine] = standing;
+
+            Move(cluster, partition, 2, 3, 4);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Makes_the_managers_refuse_to_remove_the_replica_that_has_them(bool isDown) => SimulatedCluster.ForSeeds(3, 3, cluster =>
     {
         ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
         AwaitReport(cluster, 3);
+        if (isDown)
+        {
+            cluster[1].Kill();
+            cluster.Until("it is fenced", () => !cluster.Managers.Metadata.IsAlive(1));
+        }
+
         var request = new AlterPartitionReassignmentsRequest
         {
             Topics = [new ReassignTopic { Name = "topic1", Partitions = [new ReassignPartition { Index = 0, Replicas = [3, 2] }] }],
@@ -138,8 +194,7 @@ public sealed class A_leader_without_its_first_records
         ModelPartition partition = Upgraded(cluster, damaged: [3]);
         AwaitReport(cluster, 3);
 
-        Move(cluster, partition, 1, 2, 3);
-        cluster.Managers.Propose(new() { Elect = new() { Partition = new() { Topic = Wire.Bytes(partition.Id.Topic) } } });
+        ElectPreferred(cluster, partition);
         Assert.False(cluster.Scheduler.RunUntil(() => !cluster.Reports(3, Kind.MissingFirstRecords), 5));
         Assert.Equal((1, "broker 1 has them"), (partition.State.Leader, AwaitReport(cluster, 3).Detail));
 
@@ -252,6 +307,9 @@ public sealed class A_leader_without_its_first_records
         Array.ForEach(cluster.Brokers[..2], A_follower_without_its_first_records.StartUpgraded);
         cluster.Until("all are in sync", () => partition.State.InSync.Length == 3, 30);
     }
+
+    private static void ElectPreferred(SimulatedCluster cluster, ModelPartition partition) =>
+        cluster.Managers.Propose(new() { Elect = new() { Partition = new() { Topic = Wire.Bytes(partition.Id.Topic) } } });
 
     private static void Move(SimulatedCluster cluster, ModelPartition partition, params int[] target)
     {

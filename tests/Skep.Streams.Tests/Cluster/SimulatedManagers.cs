@@ -44,6 +44,9 @@ internal sealed class SimulatedManagers
     /// <summary>The machines that an administrator has allowed to become brokers.</summary>
     public HashSet<string> Allowed { get; } = [];
 
+    /// <summary>The standings of the machines that are not active.</summary>
+    public Dictionary<string, BrokerStanding> Standings { get; } = [];
+
     /// <summary>Whether a start message counts as confirmed without asking the broker.</summary>
     public bool SkipsStartConfirmation { get; set; }
 
@@ -95,7 +98,7 @@ internal sealed class SimulatedManagers
             (_group, Process) = (group, new SimulatedProcess(group._scheduler, machine));
             Service = new StreamsService(
                 static () => "cluster", static call => call.Peer, node => node.Length == 0 ? group.Processes.All(static p => p.Runs) : null,
-                static _ => BrokerStanding.Active, TimeSpan.FromMinutes(10), Process.Time, group._logs(machine))
+                node => group.Standings.GetValueOrDefault(node), TimeSpan.FromMinutes(10), Process.Time, group._logs(machine))
             {
                 IsAllowedAsBroker = group.Allowed.Contains,
                 LevelOfManagers = () => group._hasReportedLevel ? StreamsLevel.Supported : null,

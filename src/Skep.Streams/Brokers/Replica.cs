@@ -196,7 +196,8 @@ internal sealed partial class Replica
             _syncing = _log.Synced.Offset >= Math.Min(_syncing.End, End) ? (End, now) : _syncing;
             if (_leader is { } leader)
             {
-                (leader.MayResign, leader.WantsToResign) = (mayResign, IsUnfit || BlocksMove(leader.State) || now - _syncing.Since > MaxLag);
+                leader.MayResign = mayResign;
+                leader.WantsToResign = IsUnfit || BlocksMove(leader.State) || now - _syncing.Since > MaxLag;
                 HearFollowers();
                 change = leader.Propose(now);
                 Commit();

@@ -107,6 +107,12 @@ internal sealed partial class Replica
                 return;
             }
 
+            if (!state.InSync.Contains(self.Id))
+            {
+                // Such a log would count as the longest, and could not lead.
+                _log.TruncateCorruptEpoch(state.LeaderEpoch);
+            }
+
             bool isOtherEpoch = !ReferenceEquals(self, _self) || State?.LeaderEpoch != state.LeaderEpoch;
             bool wasUnfit = IsUnfit;
             (_self, State) = (self, state);

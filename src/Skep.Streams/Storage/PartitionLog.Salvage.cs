@@ -34,6 +34,21 @@ internal sealed partial class PartitionLog
         }
     }
 
+    /// <summary>Drops the last batch if it alone has an epoch above the partition's. A salvage had nothing to check it against.</summary>
+    public void TruncateCorruptEpoch(int leaderEpoch)
+    {
+        if (LastEpoch <= leaderEpoch || IsBusy)
+        {
+            return;
+        }
+
+        long from = Math.Max(Start, Epochs.EndOf(leaderEpoch, End.Offset).End);
+        if (from == End.Offset || Locate(from, verifies: false).EndOffset == End.Offset)
+        {
+            Truncate(from);
+        }
+    }
+
     // Adopts the records that the files have after the log's end.
     private void Salvage(LogSegment[] files, bool skipsCorruption)
     {

@@ -90,7 +90,11 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
     public void Consume() => AtALeader(replica =>
     {
         bool isCurrent = replica.State!.LeaderEpoch == State.LeaderEpoch;
-        Assert.True(Expires || replica.Start <= _mayDeleteBefore, $"{id} starts at {replica.Start}, and nobody deleted so much");
+
+        // Retention may delete a segment of skipped offsets, which has no records.
+        bool isSkipped = replica.Start < State.MinNextOffset && !_known.Keys.Any(o => o >= _mayDeleteBefore && o < replica.Start);
+        Assert.True(
+            Expires || replica.Start <= _mayDeleteBefore || isSkipped, $"{id} starts at {replica.Start}, and nobody deleted so much");
         Assert.True(!isCurrent || replica.Start >= _deletedBefore, $"{id} starts at {replica.Start}: deleted records are back");
         Assert.True(!isCurrent || replica.End >= End, $"{id} ends at {replica.End} at its leader, and had {End} records");
         long offset = Random.NextInt64(replica.Start, Math.Max(replica.Start, replica.HighWatermark));

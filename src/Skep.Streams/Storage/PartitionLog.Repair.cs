@@ -64,6 +64,11 @@ internal sealed partial class PartitionLog
             return null;
         }
 
+        if (RecordBatch.TryRead(batches, out RecordBatch firstBatch) && firstBatch.IsIntact)
+        {
+            range = JoinRangesUpTo(range, firstBatch.LastOffset);
+        }
+
         (long from, long to, int length, long latest) = (first.BaseOffset, first.BaseOffset, 0, long.MinValue);
         LogSegment? segment = SegmentAt(range.From) is >= 0 and var at ? _segments[at] : null;
         while (RecordBatch.TryReadHeader(batches[length..], out _) && RecordBatch.TryRead(batches[length..], out RecordBatch batch)
@@ -109,6 +114,19 @@ internal sealed partial class PartitionLog
         _missing.InsertRange(
             index, ((MissingRange[])[range with { To = from }, range with { From = to, Bytes = rest }]).Where(static r => r.From < r.To));
         return to;
+    }
+
+    // Ranges end with their segment. A salvage may have adopted a segment of truncated records, which begins within a batch.
+    private MissingRange JoinRangesUpTo(MissingRange range, long offset)
+    {
+        while (range.To <= offset && MissingAt(range.To) is { } next)
+        {
+            _missing.Remove(next);
+            int index = _missing.IndexOf(range);
+            _missing[index] = range = range with { To = next.To, Bytes = null };
+        }
+
+        return range;
     }
 
     private void NoteRepaired(LogSegment? segment, in RecordBatch batch)

@@ -52,6 +52,9 @@ public sealed class Brokers_in_a_storm
     public void Do_not_take_a_log_with_a_corrupt_last_epoch_for_the_longest() => SimulatedCluster.Run(seed: 7002505, brokers: 4, Run);
 
     [Fact]
+    public void Repair_a_batch_that_spans_two_missing_ranges() => SimulatedCluster.Run(seed: 8000696, brokers: 4, Run);
+
+    [Fact]
     public void Do_the_same_with_the_same_seed()
     {
         var logs = new List<string>();

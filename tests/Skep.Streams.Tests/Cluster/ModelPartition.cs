@@ -237,6 +237,13 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         Replica[] replicas = [.. State.Replicas.Select(broker => cluster[broker].Broker?.Find(id)).OfType<Replica>()];
         Replica[] holders = [.. replicas.Where(replica => replica.Start < to && replica.End > from)];
         bool wasDeleted = _highestLeaderStart >= to || replicas.Any(replica => replica.Start >= to);
+
+        // A salvage forgets the gaps, until their offsets are read again.
+        foreach (Replica holder in wasDeleted ? holders.Where(replica => !Covers(replica.Missing)) : [])
+        {
+            holder.Scrub(from, to, maxBytes: 1);
+        }
+
         return wasDeleted && holders.Any(replica => Covers(replica.Missing.Where(static range => range.State == MissingState.Lost)))
             && holders.All(replica => Covers(replica.Missing));
 

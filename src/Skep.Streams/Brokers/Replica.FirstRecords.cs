@@ -64,7 +64,7 @@ internal sealed partial class Replica
         }
     }
 
-    // A move removes replicas once the others are in sync. So none joins with a copy of this log while a follower may have more.
+    // A move removes replicas once the others are in sync. So it adds none with a copy of this log while a follower may have more.
     private bool MayReplaceFirstRecords(PartitionState state, ReplicaRequest request)
     {
         if (!_log.IsStartUnchecked || !state.IsMoving || state.InSync.Contains(request.Broker))
@@ -72,9 +72,15 @@ internal sealed partial class Replica
             return false;
         }
 
+        // Writes may need an original replica. It only waits for this leader to resign, because it might be the next one.
+        if (state.Before.Contains(request.Broker))
+        {
+            return BlocksMove(state) && request.LogStart > _earlierStart?.Start;
+        }
+
         foreach (int replica in state.Before)
         {
-            bool isUnknown = replica != state.Leader && replica != request.Broker && !_followerStarts.ContainsKey(replica);
+            bool isUnknown = replica != state.Leader && !_followerStarts.ContainsKey(replica);
             if (isUnknown && StandingOf(replica) is BrokerStanding.Active or BrokerStanding.Drained)
             {
                 return true;

@@ -107,9 +107,9 @@ internal sealed partial class Replica
                 return;
             }
 
-            if (!state.InSync.Contains(self.Id))
+            if (!state.InSync.Contains(self.Id) && !state.IsRecovering)
             {
-                // Such a log would count as the longest, and could not lead.
+                // Such a log would count as the longest, and could not lead. A recovered state may be older than the logs.
                 _log.TruncateCorruptEpoch(state.LeaderEpoch);
             }
 

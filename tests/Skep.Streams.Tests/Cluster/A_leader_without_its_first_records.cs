@@ -143,6 +143,21 @@ public sealed class A_leader_without_its_first_records
             Assert.Contains(partition.State.Replicas, broker => LogOf(cluster[broker], partition).Start == 0);
         });
 
+    [Fact]
+    public void Takes_writes_after_a_follower_has_restarted_while_a_move_waits() => SimulatedCluster.ForSeeds(5, 4, cluster =>
+    {
+        ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+        cluster[1].Kill();
+        partition.Move(3, 2, 4);
+        cluster[2].Kill();
+        cluster.Until("only the leader is in sync", () => partition.State.InSync is [3]);
+
+        cluster[2].Start();
+
+        partition.Write(3);
+        Assert.Contains(1, partition.State.Replicas);
+    });
+
     [Theory]
     [InlineData(false, BrokerStanding.Lost)]
     [InlineData(true, BrokerStanding.Removed)]

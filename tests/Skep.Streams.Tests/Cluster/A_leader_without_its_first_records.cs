@@ -148,6 +148,7 @@ public sealed class A_leader_without_its_first_records
     {
         ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
         cluster[1].Kill();
+        cluster.Until("it is fenced", () => !partition.State.InSync.Contains(1));
         partition.Move(3, 2, 4);
         cluster[2].Kill();
         cluster.Until("only the leader is in sync", () => partition.State.InSync is [3]);

@@ -54,6 +54,11 @@ public sealed class Brokers_in_a_storm
     [Fact]
     public void Repair_a_batch_that_spans_two_missing_ranges() => SimulatedCluster.Run(seed: 8000696, brokers: 4, Run);
 
+    [Theory]
+    [InlineData(8001354)]
+    [InlineData(43357806)]
+    public void May_get_a_lost_batch_back_after_its_retry_was_stored(int seed) => SimulatedCluster.Run(seed, brokers: 4, Run);
+
     [Fact]
     public void Do_the_same_with_the_same_seed()
     {

@@ -13,6 +13,9 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
 {
     private readonly SortedDictionary<long, Record> _known = [];
     private readonly Dictionary<int, long> _offsets = [];
+
+    // Batches that were corrupted and declared lost before anybody saw them. A journal's replay may bring one back after its retry.
+    private readonly HashSet<(long From, long To)> _lostUnseen = [];
     private int _values;
     private long _mayDeleteBefore;
     private long _deletedBefore;
@@ -147,6 +150,18 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         cluster[State.Leader].Process.Run(() => CheckTimes(leader));
     }
 
+    /// <summary>Notes the ranges that a replica has declared lost, and of which no client has seen a record.</summary>
+    public void NoteLostRanges()
+    {
+        foreach (SimulatedBroker broker in cluster.Brokers)
+        {
+            MissingRange[] missing = broker.Broker?.Find(id) is { HasMissing: true } replica ? replica.Missing : [];
+            _lostUnseen.UnionWith(missing
+                .Where(range => range.State == MissingState.Lost && !_known.Keys.Any(known => known >= range.From && known < range.To))
+                .Select(static range => (range.From, range.To)));
+        }
+    }
+
     public string Describe() => $"topic{id.Topic.ToByteArray()[0]}: leader {State.Leader} in epoch {State.LeaderEpoch}, "
         + $"replicas [{string.Join(',', State.Replicas)}], "
         + $"in sync [{string.Join(',', State.InSync)}], eligible [{string.Join(',', State.Eligible)}], "
@@ -220,7 +235,8 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
                 Lose(from, to);
             }
 
-            Assert.False(to > from && _known.Keys.Any(known => known >= from && known < to), $"{id} skips a record from {from} to {to}");
+            bool skips = to > from && _known.Keys.Any(known => known >= from && known < to && !WasLostUnseen(known));
+            Assert.False(skips, $"{id} skips a record from {from} to {to}");
 
             Learn(batch, batch.BaseOffset);
             offset = batch.LastOffset + 1;
@@ -263,10 +279,13 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
 
             // A replica that has started its log over does not know the batches that were deleted before, as in Kafka.
             long other = _offsets[record.Value];
-            bool isRetryOfDeleted = batch.ProducerId >= 0 && Math.Min(other, offset) < _highestLeaderStart;
-            Assert.True(other == offset || isRetryOfDeleted, $"{id} has {record} twice: at {other} and {offset}");
+            long first = Math.Min(other, offset);
+            bool isRetryOfUnknown = batch.ProducerId >= 0 && (first < _highestLeaderStart || WasLostUnseen(first));
+            Assert.True(other == offset || isRetryOfUnknown, $"{id} has {record} twice: at {other} and {offset}");
         }
     }
+
+    private bool WasLostUnseen(long offset) => _lostUnseen.Any(range => range.From <= offset && offset < range.To);
 
     // Batches of uneven sizes: some are compressed, some have no timestamps, and some are too long for the journal.
     private byte[] NewBatch()
@@ -295,6 +314,7 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
                 cluster.Scheduler.After(TimeSpan.Zero, null, () =>
                 {
                     RecordBatch.TryRead(bytes, out RecordBatch batch);
+                    _lostUnseen.RemoveWhere(range => range.From <= result.BaseOffset && result.BaseOffset < range.To);
                     Learn(batch, result.BaseOffset);
                     Acknowledged++;
                     onAcknowledged(batch.Count);

@@ -166,6 +166,7 @@ internal sealed class SimulatedCluster
             Log.Note(partition.Describe());
         }
 
+        partition.NoteLostRanges();
         PartitionState state = partition.State;
         Scheduler.After(TimeSpan.FromMilliseconds(20), null, () => Trace(partition, state));
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Docker.Swarmkit.V1;
 using Skep.Agent.Executors;
@@ -110,7 +111,7 @@ public sealed class The_Engine_API_in_a_container(EngineFixture fixture) : IDisp
 
     private sealed class Sockets(string directory) : IEngineApiSockets, IDisposable
     {
-        private readonly Dictionary<EngineApiAccess, Socket> _listeners = [];
+        private readonly ConcurrentDictionary<EngineApiAccess, Socket> _listeners = [];
 
         public string? Error { get; init; }
 
@@ -139,20 +140,32 @@ public sealed class The_Engine_API_in_a_container(EngineFixture fixture) : IDisp
         {
             CancellationToken ct = Within();
             using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-            while (true)
+            while (!await IsReachedAsync(access, path, ct))
             {
-                try
-                {
-                    using Socket client = await UnixSocket.ConnectAsync(path, ct), server = await _listeners[access].AcceptAsync(ct);
-                    return;
-                }
-                catch (SocketException)
-                {
-                    await timer.WaitForNextTickAsync(ct);
-                }
+                await timer.WaitForNextTickAsync(ct);
             }
         }
 
         public void Dispose() => _listeners.Values.ToList().ForEach(static listener => listener.Dispose());
+
+        // A connection may still reach the previous listener: a child process that another test starts holds it until its exec.
+        private async Task<bool> IsReachedAsync(EngineApiAccess access, string path, CancellationToken ct)
+        {
+            try
+            {
+                using Socket client = await UnixSocket.ConnectAsync(path, ct);
+                if (!_listeners.TryGetValue(access, out Socket? listener) || !listener.Poll(0, SelectMode.SelectRead))
+                {
+                    return false;
+                }
+
+                using Socket server = await listener.AcceptAsync(ct);
+                return true;
+            }
+            catch (SocketException)
+            {
+                return false;
+            }
+        }
     }
 }

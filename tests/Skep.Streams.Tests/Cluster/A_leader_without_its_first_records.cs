@@ -25,7 +25,7 @@ public sealed class A_leader_without_its_first_records
             partition.Write(40);
             cluster.Scheduler.Run(1);
             long start = isEmpty ? partition.End : FirstKept;
-            UpgradeWithBroker3AsLeader(cluster, partition, damaged: [3], log => Damage(log, start));
+            UpgradeWithBroker3AsLeader(cluster, partition, incomplete: [3], log => SetStart(log, start));
             partition.Write(3, withinSeconds: 20);
 
             BrokerFault fault = AwaitReport(cluster, 3);
@@ -56,7 +56,7 @@ public sealed class A_leader_without_its_first_records
         partition.ProduceOnce();
         cluster.Until("the leader has synced it", () => LogOf(cluster[1], partition).Synced.Offset > start);
 
-        UpgradeWithBroker3AsLeader(cluster, partition, damaged: [3], log => Damage(log, start));
+        UpgradeWithBroker3AsLeader(cluster, partition, incomplete: [3], log => SetStart(log, start));
 
         Assert.Equal((0, start), (LogOf(cluster[1], partition).Start, LogOf(cluster[1], partition).End.Offset));
     });
@@ -79,7 +79,7 @@ public sealed class A_leader_without_its_first_records
         cluster.Scheduler.Run(1);
         long start = LogOf(cluster[3], partition).End.Offset;
 
-        UpgradeWithBroker3AsLeader(cluster, partition, damaged: [2, 3], log => Damage(log, start));
+        UpgradeWithBroker3AsLeader(cluster, partition, incomplete: [2, 3], log => SetStart(log, start));
 
         Assert.Equal(start, LogOf(cluster[1], partition).Start);
     });
@@ -90,7 +90,7 @@ public sealed class A_leader_without_its_first_records
     [InlineData(new[] { 4 })]
     public void Lets_a_move_end_only_when_a_remaining_replica_has_them(int[] target) => SimulatedCluster.ForSeeds(10, 4, cluster =>
     {
-        ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+        ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);
 
         Move(cluster, partition, target);
 
@@ -101,7 +101,7 @@ public sealed class A_leader_without_its_first_records
     [Fact]
     public void Keeps_a_move_waiting_while_the_replica_that_has_them_is_down() => SimulatedCluster.ForSeeds(5, 4, cluster =>
     {
-        ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+        ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);
         cluster[1].Kill();
         cluster.Until("it is fenced", () => !partition.State.InSync.Contains(1));
 
@@ -121,7 +121,7 @@ public sealed class A_leader_without_its_first_records
     public void Keeps_a_move_waiting_after_it_has_replaced_the_frozen_leader_that_has_them(bool restarts) =>
         SimulatedCluster.ForSeeds(5, 4, cluster =>
         {
-            ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+            ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);
             ElectPreferred(cluster, partition);
             cluster.Scheduler.Run(2);
             cluster[1].Process.Freeze();
@@ -146,7 +146,7 @@ public sealed class A_leader_without_its_first_records
     [Fact]
     public void Takes_writes_after_a_follower_has_restarted_while_a_move_waits() => SimulatedCluster.ForSeeds(5, 4, cluster =>
     {
-        ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+        ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);
         cluster[1].Kill();
         cluster.Until("it is fenced", () => !partition.State.InSync.Contains(1));
         partition.Move(3, 2, 4);
@@ -165,7 +165,7 @@ public sealed class A_leader_without_its_first_records
     public void Lets_a_move_replace_a_broker_that_is_gone(bool isKnownToHaveThem, BrokerStanding standing) =>
         SimulatedCluster.ForSeeds(3, 4, cluster =>
         {
-            ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+            ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);
             cluster[1].Kill();
             foreach (SimulatedBroker broker in isKnownToHaveThem ? [] : cluster.Brokers[1..3])
             {
@@ -183,7 +183,7 @@ public sealed class A_leader_without_its_first_records
     [InlineData(true)]
     public void Makes_the_managers_refuse_to_remove_the_replica_that_has_them(bool isDown) => SimulatedCluster.ForSeeds(3, 3, cluster =>
     {
-        ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+        ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);
         AwaitReport(cluster, 3);
         if (isDown)
         {
@@ -207,7 +207,7 @@ public sealed class A_leader_without_its_first_records
     [Fact]
     public void Stays_reported_when_it_becomes_a_follower_and_after_its_restart() => SimulatedCluster.ForSeeds(5, 3, cluster =>
     {
-        ModelPartition partition = Upgraded(cluster, damaged: [3]);
+        ModelPartition partition = Upgraded(cluster, incomplete: [3]);
         AwaitReport(cluster, 3);
 
         ElectPreferred(cluster, partition);
@@ -223,7 +223,7 @@ public sealed class A_leader_without_its_first_records
     [Fact]
     public void Passes_its_doubt_on_to_a_replica_that_copies_its_log() => SimulatedCluster.ForSeeds(5, 3, cluster =>
     {
-        ModelPartition partition = Upgraded(cluster, damaged: [3]);
+        ModelPartition partition = Upgraded(cluster, incomplete: [3]);
         cluster[2].Kill();
         cluster[2].Disk = new SimulatedDisk();
         cluster[2].Start();
@@ -242,7 +242,7 @@ public sealed class A_leader_without_its_first_records
     [InlineData(FirstKept + 1)]
     public void Has_its_followers_delete_them_when_a_client_asks_for_it(long before) => SimulatedCluster.ForSeeds(3, 3, cluster =>
     {
-        ModelPartition partition = Upgraded(cluster, damaged: [2, 3]);
+        ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);
         AwaitReport(cluster, 3);
 
         partition.AtALeader(leader => leader.Delete(before));
@@ -256,7 +256,7 @@ public sealed class A_leader_without_its_first_records
     [Fact]
     public void Is_not_reported_if_all_replicas_have_deleted_them() => SimulatedCluster.ForSeeds(3, 3, cluster =>
     {
-        ModelPartition partition = Upgraded(cluster, damaged: [1, 2, 3]);
+        ModelPartition partition = Upgraded(cluster, incomplete: [1, 2, 3]);
 
         cluster.Scheduler.Run(70);
 
@@ -280,17 +280,17 @@ public sealed class A_leader_without_its_first_records
         Assert.Equal(0, reader.Left);
     }
 
-    private static ModelPartition Upgraded(SimulatedCluster cluster, int[] damaged)
+    private static ModelPartition Upgraded(SimulatedCluster cluster, int[] incomplete)
     {
         ModelPartition partition = cluster.Create([1, 2, 3]);
         partition.Write(40);
         cluster.Scheduler.Run(1);
-        UpgradeWithBroker3AsLeader(cluster, partition, damaged, static log => Damage(log, FirstKept));
+        UpgradeWithBroker3AsLeader(cluster, partition, incomplete, static log => SetStart(log, FirstKept));
         return partition;
     }
 
     // A log that has started over at its end also lacks the epochs of its earlier records.
-    private static void Damage(PartitionLog log, long start)
+    private static void SetStart(PartitionLog log, long start)
     {
         if (start == log.End.Offset)
         {
@@ -304,13 +304,13 @@ public sealed class A_leader_without_its_first_records
 
     // The broker that stops last stays in sync, and leads when it is back.
     private static void UpgradeWithBroker3AsLeader(
-        SimulatedCluster cluster, ModelPartition partition, int[] damaged, Action<PartitionLog> damage)
+        SimulatedCluster cluster, ModelPartition partition, int[] incomplete, Action<PartitionLog> setStart)
     {
         foreach (SimulatedBroker broker in cluster.Brokers[..3])
         {
-            if (damaged.Contains(broker.Id))
+            if (incomplete.Contains(broker.Id))
             {
-                broker.Process.Run(() => damage(LogOf(broker, partition)));
+                broker.Process.Run(() => setStart(LogOf(broker, partition)));
             }
 
             broker.Stop();

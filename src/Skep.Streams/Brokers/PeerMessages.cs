@@ -33,7 +33,7 @@ internal static class PeerMessages
     /// <summary>The length of a response without its records.</summary>
     public static int ResponseBytes(PeerPurpose purpose) => purpose switch
     {
-        PeerPurpose.FollowUncheckedStart => 91,
+        PeerPurpose.FollowUncheckedStart => 103,
         PeerPurpose.FollowCompacted => 90,
         _ => 74,
     };
@@ -123,8 +123,9 @@ internal static class PeerMessages
         Write(writer, partition, response.Response.To, PeerPurpose.Version1);
         writer.Byte((sbyte)response.Response.Result);
         writer.Int64(response.Response.HighWatermark);
-        writer.Int32(response.Response.Epoch);
-        writer.Int64(response.Response.EpochEnd);
+        (int epoch, long epochEnd) = DivergenceFor(purpose, response);
+        writer.Int32(epoch);
+        writer.Int64(epochEnd);
         writer.Int64(LogStartFor(purpose, response));
         writer.Boolean(response.HasMore);
         if (purpose >= PeerPurpose.FollowCompacted)
@@ -136,6 +137,7 @@ internal static class PeerMessages
         if (purpose >= PeerPurpose.FollowUncheckedStart)
         {
             writer.Boolean(response.IsStartUnchecked == true);
+            EarlierStart.Write(writer, response.EarlierStart);
         }
     }
 
@@ -149,6 +151,7 @@ internal static class PeerMessages
             PurgeableBefore = purpose >= PeerPurpose.FollowCompacted ? reader.Int64() : 0,
             PurgedBefore = purpose >= PeerPurpose.FollowCompacted ? reader.Int64() : 0,
             IsStartUnchecked = purpose >= PeerPurpose.FollowUncheckedStart ? reader.Boolean() : null,
+            EarlierStart = purpose >= PeerPurpose.FollowUncheckedStart ? EarlierStart.Read(ref reader) : null,
             IsUnchecked = purpose == PeerPurpose.Version1,
         });
     }
@@ -161,6 +164,15 @@ internal static class PeerMessages
         PeerPurpose.FollowUncheckedStart => 4,
         _ => 2,
     };
+
+    // A follower of Skep 0.3.0 truncates its whole log if the leader has none of its epochs. It is told to stop at an unchecked start.
+    private static (int Epoch, long End) DivergenceFor(PeerPurpose purpose, in LeaderResponse leader)
+    {
+        ReplicaResponse response = leader.Response;
+        bool wouldLoseRecords = purpose < PeerPurpose.FollowUncheckedStart && leader.IsStartUnchecked == true
+            && response is { Result: ReplicaResult.Diverges, Epoch: EpochHistory.None } && response.To.End > leader.LogStart;
+        return wouldLoseRecords ? (response.To.LastEpoch, leader.LogStart) : (response.Epoch, response.EpochEnd);
+    }
 
     // A follower of Skep 0.3.0 deletes its records before any start that it is sent. In place of an unchecked one, it gets its own.
     private static long LogStartFor(PeerPurpose purpose, in LeaderResponse response)

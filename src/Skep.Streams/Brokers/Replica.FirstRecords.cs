@@ -1,4 +1,5 @@
 using Skep.Streams.Replication;
+using Skep.Streams.Storage;
 using Skep.V1;
 
 namespace Skep.Streams.Brokers;
@@ -18,9 +19,6 @@ internal sealed partial class Replica
     // Since when this follower's log starts after the leader's, and where that one starts.
     private (TimeSpan Since, long Start, int Broker)? _laterStart;
 
-    // The follower whose log starts first, if that is before this leader's unchecked start.
-    private (long Start, int Broker)? _earlierStart;
-
     // The records for which this log is copied again, until the broker has reported that.
     private FirstRecords? _copiedAgainFor;
 
@@ -34,9 +32,9 @@ internal sealed partial class Replica
         {
             lock (_log.Gate)
             {
-                if (_log.IsStartUnchecked && _earlierStart is var (followerStart, follower))
+                if (_log.EarlierStart is var (earlierStart, holder))
                 {
-                    return new FirstRecords(followerStart, Start, follower);
+                    return new FirstRecords(earlierStart, Start, holder);
                 }
 
                 if (_laterStart is not var (since, leaderStart, leader) || leaderStart >= Start)
@@ -44,8 +42,7 @@ internal sealed partial class Replica
                     return null;
                 }
 
-                bool isDue = _log.IsStartUnchecked || _clock() - since >= MaxTimeWithLaterStart;
-                return isDue ? new FirstRecords(leaderStart, Start, leader) : null;
+                return _clock() - since >= MaxTimeWithLaterStart ? new FirstRecords(leaderStart, Start, leader) : null;
             }
         }
     }
@@ -75,7 +72,7 @@ internal sealed partial class Replica
         // Writes may need an original replica. It only waits for this leader to resign, because it might be the next one.
         if (state.Before.Contains(request.Broker))
         {
-            return BlocksMove(state) && request.LogStart > _earlierStart?.Start;
+            return BlocksMove(state) && request.LogStart > _log.EarlierStart?.Start;
         }
 
         foreach (int replica in state.Before)
@@ -87,21 +84,26 @@ internal sealed partial class Replica
             }
         }
 
-        return _earlierStart is var (start, holder) && request.LogStart > start && StandingOf(holder) != BrokerStanding.Removed;
+        return _log.EarlierStart is var (start, holder) && request.LogStart > start && StandingOf(holder) != BrokerStanding.Removed;
     }
 
-    // The broker that had more may be the former leader, and down.
-    private void LeadWithKnownStarts(PartitionState state)
+    private void ForgetRemovedHolder(PartitionState state)
     {
-        FirstRecords? missing = _log.IsStartUnchecked ? MissingFirstRecords : null;
-        _earlierStart = missing is var (from, _, holder) && state.Replicas.Contains(holder) ? (from, holder) : null;
+        if (_log.EarlierStart is var (_, holder) && !state.Replicas.Contains(holder))
+        {
+            _log.NoteEarlierStart(null);
+        }
+    }
+
+    private void LeadWithUncheckedStart()
+    {
         _laterStart = null;
         _leader!.UncheckedStart = _log.IsStartUnchecked ? Start : null;
     }
 
     // Whether a move waits for this leader to resign, so that the new replicas copy the follower that has more.
     private bool BlocksMove(PartitionState state) =>
-        _log.IsStartUnchecked && state.IsMoving && _earlierStart is var (_, follower) && state.InSync.Contains(follower);
+        state.IsMoving && _log.EarlierStart is var (_, follower) && state.InSync.Contains(follower);
 
     private void EndStartComparison()
     {
@@ -117,6 +119,7 @@ internal sealed partial class Replica
     {
         _log.Restart(leader.LogStart);
         _log.MarkStart(leader.IsStartUnchecked == true);
+        _log.NoteEarlierStart(null);
         _laterStart = null;
     }
 
@@ -133,6 +136,27 @@ internal sealed partial class Replica
         }
 
         _laterStart = Start > leader.LogStart ? (_laterStart?.Since ?? _clock(), leader.LogStart, State!.Leader) : null;
+        if (_log.IsStartUnchecked)
+        {
+            _log.NoteEarlierStart(EarliestStart(leader));
+        }
+    }
+
+    private EarlierStart? EarliestStart(in LeaderResponse leader)
+    {
+        PartitionState state = State!;
+        EarlierStart earliest = leader.EarlierStart is { } told && told.Broker != _self!.Id && state.Replicas.Contains(told.Broker)
+            ? told
+            : new EarlierStart(leader.LogStart, state.Leader);
+
+        // A leader that has not confirmed its start may not have heard from the broker that has more.
+        if (leader.IsStartUnchecked == true && _log.EarlierStart is { } known && known.Broker != state.Leader
+            && known.Start < earliest.Start)
+        {
+            earliest = known;
+        }
+
+        return earliest.Start < Start ? earliest : null;
     }
 
     private void NoteFollowerStart(PartitionState state, ReplicaRequest request)
@@ -142,15 +166,14 @@ internal sealed partial class Replica
             return;
         }
 
-        if (_earlierStart?.Broker == request.Broker)
-        {
-            _earlierStart = null;
-        }
-
         // A follower that ends before this log's start cannot continue its own, and starts over.
-        if (request.End >= Start && request.LogStart < (_earlierStart?.Start ?? Start))
+        EarlierStart? ofOthers = _log.EarlierStart?.Broker == request.Broker ? null : _log.EarlierStart;
+        bool startsFirst = request.End >= Start && request.LogStart < (ofOthers?.Start ?? Start);
+        EarlierStart? earliest = startsFirst ? new EarlierStart(request.LogStart, request.Broker) : ofOthers;
+        if (earliest != _log.EarlierStart)
         {
-            _earlierStart = (request.LogStart, request.Broker);
+            _log.NoteEarlierStart(earliest);
+            SendToFollowers();
         }
 
         if (NoFollowerStartsEarlier(state))

@@ -23,6 +23,9 @@ internal readonly record struct LeaderResponse(ReplicaResponse Response, long Lo
     /// <summary>Whether the leader may have lost the records before its start, so that a follower keeps them. Null from 0.3.0.</summary>
     public bool? IsStartUnchecked { get; init; }
 
+    /// <summary>The replica that starts before the leader's unchecked start, if any. The next leader must know of it too.</summary>
+    public EarlierStart? EarlierStart { get; init; }
+
     /// <summary>The offset below which no replica needs tombstones and markers now.</summary>
     public long PurgeableBefore { get; init; }
 

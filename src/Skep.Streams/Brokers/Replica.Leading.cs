@@ -112,6 +112,7 @@ internal sealed partial class Replica
                 result.HighWatermark < HighWatermark ? result with { HighWatermark = HighWatermark } : result, Start, HasMore: false)
             {
                 IsStartUnchecked = _log.IsStartUnchecked,
+                EarlierStart = _log.EarlierStart,
                 PurgeableBefore = _purgeableBefore,
                 PurgedBefore = _log.Compaction.PurgedBefore,
             };

@@ -117,6 +117,7 @@ internal sealed partial class Replica
             bool wasUnfit = IsUnfit;
             (_self, State) = (self, state);
             _fullFollowers.IntersectWith(state.Replicas);
+            ForgetRemovedHolder(state);
             _comparesStart |= isOtherEpoch && _log.IsStartUnchecked && !state.Suspect.Contains(self.Id);
             if (state.InSync.Contains(self.Id) || state.Eligible.Contains(self.Id))
             {
@@ -155,7 +156,7 @@ internal sealed partial class Replica
                 var settings = new ReplicationSettings(topic.MinInSync(Id.Index), MaxLag);
                 _leader = new PartitionLeader(self.Id, self.Epoch, state, _log.Epochs, End, settings, _clock());
                 _epochStart = End;
-                LeadWithKnownStarts(state);
+                LeadWithUncheckedStart();
                 _leader.Sync(_log.Synced.Offset, _clock());
                 DeleteBefore(state.MinStartOffset);
                 Commit();
@@ -308,8 +309,7 @@ internal sealed partial class Replica
         (_lastFetches, IsIsolated) = (null, false);
 
         // Time without a leader proves nothing about the log's start. What is reported already stays reported.
-        _laterStart = MissingFirstRecords is var (from, _, holder) ? (_laterStart?.Since ?? _clock(), from, holder) : null;
-        _earlierStart = null;
+        _laterStart = MissingFirstRecords is null ? null : _laterStart;
         EndWaits(error);
     }
 

@@ -80,7 +80,7 @@ internal sealed class DataRecovery
             {
                 log.Write(writer, additions);
                 log.WriteThirdLevel(thirdLevel);
-                uncheckedStarts.Boolean(log.IsStartUnchecked);
+                log.WriteStartCheck(uncheckedStarts);
                 abortedFiles.AddRange(log.AbortedFileNames);
             }
         }
@@ -146,7 +146,7 @@ internal sealed class DataRecovery
         _needsStartCheck = reader.Left == 0;
         for (int i = 0, count = _needsStartCheck ? 0 : reader.Int32(); i < count; i++)
         {
-            logs[i].IsStartUnchecked = reader.Boolean();
+            logs[i].ReadStartCheck(ref reader);
         }
 
         return (journal, hasJournal);

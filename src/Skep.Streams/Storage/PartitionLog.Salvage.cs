@@ -1,3 +1,4 @@
+using Skep.Kafka;
 using Skep.Linux;
 
 namespace Skep.Streams.Storage;
@@ -14,6 +15,13 @@ internal sealed partial class PartitionLog
     /// </summary>
     public bool IsStartUnchecked { get; set; }
 
+    /// <summary>The broker whose log is known to start before this log's unchecked start. It may be down when this one restarts.</summary>
+    public EarlierStart? EarlierStart
+    {
+        get => IsStartUnchecked ? field : null;
+        set;
+    }
+
     /// <summary>From here on the records before a salvaged start count as deleted.</summary>
     public void AcceptStart()
     {
@@ -29,9 +37,36 @@ internal sealed partial class PartitionLog
     {
         if (IsStartUnchecked != isUnchecked)
         {
-            IsStartUnchecked = isUnchecked;
+            (IsStartUnchecked, EarlierStart) = (isUnchecked, null);
             _journal!.WantCheckpoint();
         }
+    }
+
+    /// <summary>Sets <see cref="EarlierStart"/> if the start is unchecked, and has it stored.</summary>
+    public void NoteEarlierStart(EarlierStart? earlier)
+    {
+        if (IsStartUnchecked && EarlierStart != earlier)
+        {
+            EarlierStart = earlier;
+            _journal!.WantCheckpoint();
+        }
+    }
+
+    /// <summary>Writes what <see cref="ReadStartCheck"/> reads.</summary>
+    public void WriteStartCheck(KafkaWriter writer)
+    {
+        writer.Boolean(IsStartUnchecked);
+        if (IsStartUnchecked)
+        {
+            Storage.EarlierStart.Write(writer, EarlierStart);
+        }
+    }
+
+    /// <summary>Reads whether the start is unchecked, and which broker starts earlier.</summary>
+    public void ReadStartCheck(ref KafkaReader reader)
+    {
+        IsStartUnchecked = reader.Boolean();
+        EarlierStart = IsStartUnchecked ? Storage.EarlierStart.Read(ref reader) : null;
     }
 
     /// <summary>Drops the last batch if it alone has an epoch above the partition's. A salvage had nothing to check it against.</summary>

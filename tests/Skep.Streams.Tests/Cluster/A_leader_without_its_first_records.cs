@@ -128,10 +128,9 @@ public sealed class A_leader_without_its_first_records
             cluster.Until("another one leads", () => partition.State.Leader == 2);
             cluster.Scheduler.Run(2);
             Assert.Equal("broker 1 has them", AwaitReport(cluster, 2).Detail);
-            foreach (SimulatedBroker broker in restarts ? cluster.Brokers[1..3] : [])
+            if (restarts)
             {
-                broker.Kill();
-                broker.Start();
+                RestartBrokers2And3(cluster);
             }
 
             partition.Move(2, 3, 4);
@@ -159,29 +158,52 @@ public sealed class A_leader_without_its_first_records
         Assert.Contains(1, partition.State.Replicas);
     });
 
+    [Fact]
+    public void Lets_a_move_replace_a_removed_broker_that_has_them() => SimulatedCluster.ForSeeds(3, 4, cluster =>
+    {
+        ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);
+        cluster[1].Kill();
+
+        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Removed;
+
+        Move(cluster, partition, 2, 3, 4);
+    });
+
+    [Fact]
+    public void Lets_a_move_replace_a_lost_broker_that_it_has_never_heard_from() => SimulatedCluster.ForSeeds(3, 4, cluster =>
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3]);
+        partition.Write(40);
+        cluster.Scheduler.Run(1);
+        UpgradeWithBroker3AsLeader(cluster, partition, incomplete: [1, 2, 3], static log => SetStart(log, FirstKept), followers: [2]);
+
+        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Lost;
+
+        Move(cluster, partition, 2, 3, 4);
+    });
+
+    [Fact]
+    public void Keeps_the_lost_broker_that_has_them_also_after_a_restart() => SimulatedCluster.ForSeeds(5, 4, cluster =>
+    {
+        ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);
+        AwaitReport(cluster, 3);
+        cluster[1].Kill();
+        cluster.Scheduler.Run(2);
+        RestartBrokers2And3(cluster);
+
+        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Lost;
+        partition.Move(2, 3, 4);
+        cluster.Scheduler.Run(20);
+
+        Assert.Contains(1, partition.State.Replicas);
+        Assert.All([2, 3], broker => Assert.Equal("broker 1 has them", AwaitReport(cluster, broker).Detail));
+    });
+
     [Theory]
-    [InlineData(false, BrokerStanding.Lost)]
-    [InlineData(true, BrokerStanding.Removed)]
-    public void Lets_a_move_replace_a_broker_that_is_gone(bool isKnownToHaveThem, BrokerStanding standing) =>
-        SimulatedCluster.ForSeeds(3, 4, cluster =>
-        {
-            ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);
-            cluster[1].Kill();
-            foreach (SimulatedBroker broker in isKnownToHaveThem ? [] : cluster.Brokers[1..3])
-            {
-                broker.Kill();
-                broker.Start();
-            }
-
-            cluster.Managers.Standings[cluster[1].Machine] = standing;
-
-            Move(cluster, partition, 2, 3, 4);
-        });
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Makes_the_managers_refuse_to_remove_the_replica_that_has_them(bool isDown) => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Makes_the_managers_refuse_to_remove_their_holder(bool isDown, bool restarts) => SimulatedCluster.ForSeeds(3, 3, cluster =>
     {
         ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);
         AwaitReport(cluster, 3);
@@ -189,6 +211,14 @@ public sealed class A_leader_without_its_first_records
         {
             cluster[1].Kill();
             cluster.Until("it is fenced", () => !cluster.Managers.Metadata.IsAlive(1));
+        }
+
+        if (restarts)
+        {
+            cluster.Scheduler.Run(2);
+            RestartBrokers2And3(cluster);
+            cluster.Scheduler.Run(5);
+            AwaitReport(cluster, 3);
         }
 
         var request = new AlterPartitionReassignmentsRequest
@@ -280,6 +310,32 @@ public sealed class A_leader_without_its_first_records
         Assert.Equal(0, reader.Left);
     }
 
+    [Fact]
+    public void Has_a_follower_of_the_previous_release_truncate_to_its_start_if_it_has_none_of_its_epochs()
+    {
+        var epochs = new EpochHistory();
+        epochs.Add(epoch: 1, start: 0);
+        var follower = new PartitionFollower(1, 1, 2, epochs);
+        var diverges = new ReplicaResponse(follower.Next(40, 40), ReplicaResult.Diverges, FirstKept, EpochHistory.None, FirstKept);
+        var response = new LeaderResponse(diverges, FirstKept, HasMore: false) { IsStartUnchecked = true };
+        var writer = new KafkaWriter();
+
+        PeerMessages.Write(writer, default, response, PeerPurpose.FollowCompacted);
+
+        var reader = new KafkaReader(writer.Written);
+        LeaderResponse received = PeerMessages.ReadResponse(ref reader, 1, 1, PeerPurpose.FollowCompacted).Response;
+        Assert.Equal(FirstKept, follower.TruncationOffset(received.Response, 40));
+    }
+
+    private static void RestartBrokers2And3(SimulatedCluster cluster)
+    {
+        foreach (SimulatedBroker broker in cluster.Brokers[1..3])
+        {
+            broker.Kill();
+            broker.Start();
+        }
+    }
+
     private static ModelPartition Upgraded(SimulatedCluster cluster, int[] incomplete)
     {
         ModelPartition partition = cluster.Create([1, 2, 3]);
@@ -304,7 +360,7 @@ public sealed class A_leader_without_its_first_records
 
     // The broker that stops last stays in sync, and leads when it is back.
     private static void UpgradeWithBroker3AsLeader(
-        SimulatedCluster cluster, ModelPartition partition, int[] incomplete, Action<PartitionLog> setStart)
+        SimulatedCluster cluster, ModelPartition partition, int[] incomplete, Action<PartitionLog> setStart, int[]? followers = null)
     {
         foreach (SimulatedBroker broker in cluster.Brokers[..3])
         {
@@ -320,8 +376,9 @@ public sealed class A_leader_without_its_first_records
         cluster.Network.Heal();
         A_follower_without_its_first_records.StartUpgraded(cluster[3]);
         cluster.Until("it leads", () => partition.State.Leader == 3);
-        Array.ForEach(cluster.Brokers[..2], A_follower_without_its_first_records.StartUpgraded);
-        cluster.Until("all are in sync", () => partition.State.InSync.Length == 3, 30);
+        followers ??= [1, 2];
+        Array.ForEach(followers, follower => A_follower_without_its_first_records.StartUpgraded(cluster[follower]));
+        cluster.Until("all are in sync", () => partition.State.InSync.Length == followers.Length + 1, 30);
     }
 
     private static void ElectPreferred(SimulatedCluster cluster, ModelPartition partition) =>

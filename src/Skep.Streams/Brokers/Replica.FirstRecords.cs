@@ -19,6 +19,12 @@ internal sealed partial class Replica
     // Since when this follower's log starts after the leader's, and where that one starts.
     private (TimeSpan Since, long Start, int Broker)? _laterStart;
 
+    // Where the followers' logs start, while this replica leads with an unchecked start.
+    private Dictionary<int, long>? _knownStarts;
+
+    // The followers whose next fetch gets a response at once, because this leader has news about the log's start.
+    private HashSet<int>? _followersToTell;
+
     // The records for which this log is copied again, until the broker has reported that.
     private FirstRecords? _copiedAgainFor;
 
@@ -78,13 +84,15 @@ internal sealed partial class Replica
         foreach (int replica in state.Before)
         {
             bool isUnknown = replica != state.Leader && !_followerStarts.ContainsKey(replica);
-            if (isUnknown && StandingOf(replica) is BrokerStanding.Active or BrokerStanding.Drained)
+            bool hasMore = _knownStarts!.GetValueOrDefault(replica, Start) < Math.Min(Start, request.LogStart);
+            if ((isUnknown && StandingOf(replica) is BrokerStanding.Active or BrokerStanding.Drained)
+                || (hasMore && StandingOf(replica) != BrokerStanding.Removed))
             {
                 return true;
             }
         }
 
-        return _log.EarlierStart is var (start, holder) && request.LogStart > start && StandingOf(holder) != BrokerStanding.Removed;
+        return false;
     }
 
     private void ForgetRemovedHolder(PartitionState state)
@@ -99,6 +107,11 @@ internal sealed partial class Replica
     {
         _laterStart = null;
         _leader!.UncheckedStart = _log.IsStartUnchecked ? Start : null;
+        _knownStarts = _log.IsStartUnchecked ? [] : null;
+        if (_log.EarlierStart is var (start, holder))
+        {
+            _knownStarts![holder] = start;
+        }
     }
 
     // Whether a move waits for this leader to resign, so that the new replicas copy the follower that has more.
@@ -136,27 +149,9 @@ internal sealed partial class Replica
         }
 
         _laterStart = Start > leader.LogStart ? (_laterStart?.Since ?? _clock(), leader.LogStart, State!.Leader) : null;
-        if (_log.IsStartUnchecked)
-        {
-            _log.NoteEarlierStart(EarliestStart(leader));
-        }
-    }
-
-    private EarlierStart? EarliestStart(in LeaderResponse leader)
-    {
-        PartitionState state = State!;
-        EarlierStart earliest = leader.EarlierStart is { } told && told.Broker != _self!.Id && state.Replicas.Contains(told.Broker)
-            ? told
-            : new EarlierStart(leader.LogStart, state.Leader);
-
-        // A leader that has not confirmed its start may not have heard from the broker that has more.
-        if (leader.IsStartUnchecked == true && _log.EarlierStart is { } known && known.Broker != state.Leader
-            && known.Start < earliest.Start)
-        {
-            earliest = known;
-        }
-
-        return earliest.Start < Start ? earliest : null;
+        bool isAnotherFollower = leader.EarlierStart is var (_, holder) && holder != _self!.Id && State!.Replicas.Contains(holder);
+        EarlierStart earliest = isAnotherFollower ? leader.EarlierStart!.Value : new EarlierStart(leader.LogStart, State!.Leader);
+        _log.NoteEarlierStart(earliest.Start < Start ? earliest : null);
     }
 
     private void NoteFollowerStart(PartitionState state, ReplicaRequest request)
@@ -167,19 +162,34 @@ internal sealed partial class Replica
         }
 
         // A follower that ends before this log's start cannot continue its own, and starts over.
-        EarlierStart? ofOthers = _log.EarlierStart?.Broker == request.Broker ? null : _log.EarlierStart;
-        bool startsFirst = request.End >= Start && request.LogStart < (ofOthers?.Start ?? Start);
-        EarlierStart? earliest = startsFirst ? new EarlierStart(request.LogStart, request.Broker) : ofOthers;
-        if (earliest != _log.EarlierStart)
-        {
-            _log.NoteEarlierStart(earliest);
-            SendToFollowers();
-        }
-
+        _knownStarts![request.Broker] = request.End >= Start ? request.LogStart : Start;
         if (NoFollowerStartsEarlier(state))
         {
             ConfirmStart();
         }
+        else if (ChooseHolder(state) is var holder && holder != _log.EarlierStart)
+        {
+            _log.NoteEarlierStart(holder);
+            AnnounceStart();
+        }
+    }
+
+    // The follower that starts first. Of several, one that is in sync, since it can take over.
+    private EarlierStart? ChooseHolder(PartitionState state)
+    {
+        EarlierStart? chosen = null;
+        foreach (int replica in state.Replicas)
+        {
+            long start = _knownStarts!.GetValueOrDefault(replica, Start);
+            bool isBetter = chosen is not var (earliest, holder) || start < earliest
+                || (start == earliest && state.InSync.Contains(replica) && !state.InSync.Contains(holder));
+            if (start < Start && isBetter)
+            {
+                chosen = new EarlierStart(start, replica);
+            }
+        }
+
+        return chosen;
     }
 
     private bool NoFollowerStartsEarlier(PartitionState state)
@@ -199,6 +209,13 @@ internal sealed partial class Replica
     private void ConfirmStart()
     {
         _log.MarkStart(isUnchecked: false);
+        AnnounceStart();
+    }
+
+    // A fetch that is in transit would wait until the next write.
+    private void AnnounceStart()
+    {
+        _followersToTell = [.. State!.Replicas];
         SendToFollowers();
     }
 }

@@ -58,7 +58,8 @@ internal sealed partial class Replica
             }
 
             Commit();
-            if (response.Result == ReplicaResult.Records && (request.End >= End || AwaitsRepair(request)) && hasDeleted)
+            bool hasNews = response.Result == ReplicaResult.Records && _followersToTell?.Remove(request.Broker) == true;
+            if (response.Result == ReplicaResult.Records && (request.End >= End || AwaitsRepair(request)) && hasDeleted && !hasNews)
             {
                 _followers[request.Broker] = (link, request);
                 return;

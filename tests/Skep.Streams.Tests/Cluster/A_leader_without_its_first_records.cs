@@ -158,6 +158,41 @@ public sealed class A_leader_without_its_first_records
         Assert.Contains(1, partition.State.Replicas);
     });
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    public void Lets_the_other_follower_that_has_them_take_over_if_one_is_lost(int lost, int other) =>
+        SimulatedCluster.ForSeeds(3, 4, cluster =>
+        {
+            ModelPartition partition = Upgraded(cluster, incomplete: [3]);
+            cluster[lost].Kill();
+            cluster.Managers.Standings[cluster[lost].Machine] = BrokerStanding.Lost;
+
+            Move(cluster, partition, 3, other, 4);
+
+            Assert.Equal(0, LogOf(cluster[4], partition).Start);
+        });
+
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    public void Keeps_the_lost_follower_that_has_them_if_the_other_one_loses_its_disk(int lost, int other) =>
+        SimulatedCluster.ForSeeds(3, 4, cluster =>
+        {
+            ModelPartition partition = Upgraded(cluster, incomplete: [3]);
+            cluster[lost].Kill();
+            cluster[other].Kill();
+            cluster[other].Disk = new SimulatedDisk();
+            cluster[other].Start();
+            cluster.Managers.Standings[cluster[lost].Machine] = BrokerStanding.Lost;
+
+            partition.Move(3, other, 4);
+            cluster.Scheduler.Run(20);
+
+            Assert.Contains(lost, partition.State.Replicas);
+            Assert.Equal($"broker {lost} has them", AwaitReport(cluster, 3).Detail);
+        });
+
     [Fact]
     public void Lets_a_move_replace_a_removed_broker_that_has_them() => SimulatedCluster.ForSeeds(3, 4, cluster =>
     {

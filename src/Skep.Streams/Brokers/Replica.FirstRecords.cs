@@ -149,8 +149,9 @@ internal sealed partial class Replica
         }
 
         _laterStart = Start > leader.LogStart ? (_laterStart?.Since ?? _clock(), leader.LogStart, State!.Leader) : null;
-        bool isAnotherFollower = leader.EarlierStart is var (_, holder) && holder != _self!.Id && State!.Replicas.Contains(holder);
-        EarlierStart earliest = isAnotherFollower ? leader.EarlierStart!.Value : new EarlierStart(leader.LogStart, State!.Leader);
+        EarlierStart earliest = leader.EarlierStart is { } told && told.Broker != _self!.Id && State!.Replicas.Contains(told.Broker)
+            ? told
+            : new EarlierStart(leader.LogStart, State!.Leader);
         _log.NoteEarlierStart(earliest.Start < Start ? earliest : null);
     }
 

@@ -180,11 +180,8 @@ public sealed class A_leader_without_its_first_records
         SimulatedCluster.ForSeeds(3, 4, cluster =>
         {
             ModelPartition partition = Upgraded(cluster, incomplete: [3]);
-            cluster[lost].Kill();
-            cluster[other].Kill();
-            cluster[other].Disk = new SimulatedDisk();
-            cluster[other].Start();
-            cluster.Managers.Standings[cluster[lost].Machine] = BrokerStanding.Lost;
+            LoseMachineAndDisk(cluster, lost, other);
+            cluster.Until("it is fenced", () => !partition.State.InSync.Contains(lost));
 
             partition.Move(3, other, 4);
             cluster.Scheduler.Run(20);
@@ -192,6 +189,16 @@ public sealed class A_leader_without_its_first_records
             Assert.Contains(lost, partition.State.Replicas);
             Assert.Equal($"broker {lost} has them", AwaitReport(cluster, 3).Detail);
         });
+
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    public void Keeps_them_if_a_move_starts_before_the_managers_notice_both_failures(int lost, int other) =>
+        SimulatedCluster.ForSeeds(3, 4, cluster => MoveDuringBothFailures(cluster, lost, other));
+
+    [Fact]
+    public void Keeps_them_if_it_resigns_in_favor_of_a_follower_that_has_just_failed() =>
+        SimulatedCluster.Run(seed: 19693084, 4, static cluster => MoveDuringBothFailures(cluster, lost: 1, other: 2));
 
     [Fact]
     public void Lets_a_move_replace_a_removed_broker_that_has_them() => SimulatedCluster.ForSeeds(3, 4, cluster =>
@@ -360,6 +367,34 @@ public sealed class A_leader_without_its_first_records
         var reader = new KafkaReader(writer.Written);
         LeaderResponse received = PeerMessages.ReadResponse(ref reader, 1, 1, PeerPurpose.FollowCompacted).Response;
         Assert.Equal(FirstKept, follower.TruncationOffset(received.Response, 40));
+    }
+
+    private static void LoseMachineAndDisk(SimulatedCluster cluster, int lost, int wiped)
+    {
+        cluster[lost].Kill();
+        cluster[wiped].Kill();
+        cluster[wiped].Disk = new SimulatedDisk();
+        cluster[wiped].Start();
+        cluster.Managers.Standings[cluster[lost].Machine] = BrokerStanding.Lost;
+    }
+
+    // Both followers still count as in sync, so the leader may resign. The partition is then offline until the lost one returns.
+    private static void MoveDuringBothFailures(SimulatedCluster cluster, int lost, int other)
+    {
+        ModelPartition partition = Upgraded(cluster, incomplete: [3]);
+        LoseMachineAndDisk(cluster, lost, other);
+
+        partition.Move(3, other, 4);
+        cluster.Scheduler.Run(20);
+
+        Assert.Contains(lost, partition.State.Replicas);
+        BrokerFault fault = AwaitReport(cluster, 3);
+        Assert.Equal((0, FirstKept - 1), (fault.FirstOffset, fault.LastOffset));
+
+        cluster.Managers.Standings[cluster[lost].Machine] = BrokerStanding.Active;
+        cluster.Heal();
+        cluster.Until("it has moved", () => !partition.State.IsMoving, 30);
+        Assert.Contains(partition.State.Replicas, broker => LogOf(cluster[broker], partition).Start == 0);
     }
 
     private static void RestartBrokers2And3(SimulatedCluster cluster)

@@ -206,14 +206,18 @@ public sealed class Brokers_that_are_away
         cluster[3].Kill();
         cluster.Scheduler.Run(6);
         cluster.Managers.CommitTime = TimeSpan.FromSeconds(1.2);
-        int before = cluster.Managers.Commands;
+        int before = cluster.Managers.InSyncCommands;
 
+        // The managers refuse a proposal that overtakes the broker's own command to serve, and the leader then has to repeat it.
+        cluster.Network.Block(cluster[3].Machine, cluster[1].Machine);
         cluster[3].Start();
+        cluster.Until("it serves", () => cluster.Managers.Metadata.IsAlive(3));
+        cluster.Network.Heal();
 
         cluster.Until(
             "all are in sync", () => cluster.Managers.Metadata.Find("many")!.Partitions.All(static p => p.InSync.Length == 3));
         cluster.Scheduler.Run(3);
-        Assert.InRange(cluster.Managers.Commands - before, Partitions, Partitions + 20);
+        Assert.Equal(Partitions, cluster.Managers.InSyncCommands - before);
     });
 
     private static ElectedPartition ElectUnclean(SimulatedCluster cluster, int at)

@@ -50,8 +50,8 @@ internal sealed class SimulatedManagers
     /// <summary>Whether a start message counts as confirmed without asking the broker.</summary>
     public bool SkipsStartConfirmation { get; set; }
 
-    /// <summary>How many commands the log has.</summary>
-    public int Commands => _log.Count;
+    /// <summary>How many commands in the log propose in-sync replicas.</summary>
+    public int InSyncCommands => _log.Count(static command => StreamsCommand.Parser.ParseFrom(command).InSync is not null);
 
     public StreamsMetadata Metadata => Leader.Service.Metadata;
 

@@ -67,7 +67,7 @@ internal sealed partial class Replica
         }
     }
 
-    // A move removes replicas once the others are in sync. So it adds none with a copy of this log while a follower may have more.
+    // A move removes replicas once the others are in sync. So a copy of this log must not complete it while a follower may have more.
     private bool MayReplaceFirstRecords(PartitionState state, ReplicaRequest request)
     {
         if (!_log.IsStartUnchecked || !state.IsMoving || state.InSync.Contains(request.Broker))
@@ -75,18 +75,17 @@ internal sealed partial class Replica
             return false;
         }
 
-        // Writes may need an original replica. It only waits for this leader to resign, because it might be the next one.
         if (state.Before.Contains(request.Broker))
         {
-            return BlocksMove(state) && request.LogStart > _log.EarlierStart?.Start;
+            // Writes may need an original replica. It waits if it might be the next leader, or if the move waits for no new replica.
+            return (BlocksMove(state) && request.LogStart > _log.EarlierStart?.Start) || MayCompleteRemovalOfHolder(state, request);
         }
 
         foreach (int replica in state.Before)
         {
-            bool isUnknown = replica != state.Leader && !_followerStarts.ContainsKey(replica);
-            bool hasMore = _knownStarts!.GetValueOrDefault(replica, Start) < Math.Min(Start, request.LogStart);
-            if ((isUnknown && StandingOf(replica) is BrokerStanding.Active or BrokerStanding.Drained)
-                || (hasMore && StandingOf(replica) != BrokerStanding.Removed))
+            bool isAwaited = replica != state.Leader && !_followerStarts.ContainsKey(replica)
+                && StandingOf(replica) is BrokerStanding.Active or BrokerStanding.Drained;
+            if (isAwaited || MayHaveMore(state, replica, request))
             {
                 return true;
             }
@@ -95,12 +94,41 @@ internal sealed partial class Replica
         return false;
     }
 
-    private void ForgetRemovedHolder(PartitionState state)
+    private bool MayCompleteRemovalOfHolder(PartitionState state, ReplicaRequest request)
     {
-        if (_log.EarlierStart is var (_, holder) && !state.Replicas.Contains(holder))
+        bool removesHolder = false;
+        foreach (int replica in state.Replicas)
         {
-            _log.NoteEarlierStart(null);
+            if (!state.Before.Contains(replica) && !state.InSync.Contains(replica))
+            {
+                return false;
+            }
+
+            removesHolder |= !state.Target.Contains(replica) && MayHaveMore(state, replica, request);
         }
+
+        return removesHolder && state.Target.Contains(request.Broker);
+    }
+
+    // Whether a replica may start before both this log and the requesting follower's.
+    private bool MayHaveMore(PartitionState state, int replica, ReplicaRequest request) =>
+        EarliestPossibleStart(state, replica) < Math.Min(Start, request.LogStart);
+
+    // Only one holder is stored with the log. So once earlier records are known, any replica that has not fetched yet may have them.
+    private long EarliestPossibleStart(PartitionState state, int replica)
+    {
+        if (replica == state.Leader || StandingOf(replica) == BrokerStanding.Removed)
+        {
+            return Start;
+        }
+
+        if (_knownStarts!.TryGetValue(replica, out long known))
+        {
+            return known;
+        }
+
+        bool isNew = state.IsMoving && !state.Before.Contains(replica);
+        return isNew ? Start : _log.EarlierStart?.Start ?? Start;
     }
 
     private void LeadWithUncheckedStart()
@@ -130,8 +158,11 @@ internal sealed partial class Replica
 
     private void StartOver(in LeaderResponse leader)
     {
+        // A crash between these steps must not leave a doubtful start that counts as checked.
+        bool isUnchecked = leader.IsStartUnchecked == true;
+        _log.MarkStart(isUnchecked || _log.IsStartUnchecked);
         _log.Restart(leader.LogStart);
-        _log.MarkStart(leader.IsStartUnchecked == true);
+        _log.MarkStart(isUnchecked);
         _log.NoteEarlierStart(null);
         _laterStart = null;
     }
@@ -168,25 +199,39 @@ internal sealed partial class Replica
         {
             ConfirmStart();
         }
-        else if (ChooseHolder(state) is var holder && holder != _log.EarlierStart)
+        else
+        {
+            UpdateHolder(state);
+        }
+    }
+
+    private void UpdateHolder(PartitionState state)
+    {
+        if (_leader is null || !_log.IsStartUnchecked)
+        {
+            return;
+        }
+
+        EarlierStart? holder = ChooseHolder(state);
+        if (holder != _log.EarlierStart)
         {
             _log.NoteEarlierStart(holder);
             AnnounceStart();
         }
     }
 
-    // The follower that starts first. Of several, one that is in sync, since it can take over.
+    // The follower that starts first. Of several, one that is known to, and then one that is in sync, since it can take over.
     private EarlierStart? ChooseHolder(PartitionState state)
     {
         EarlierStart? chosen = null;
+        (long Start, bool IsAssumed, bool IsOutOfSync) best = (Start, false, false);
         foreach (int replica in state.Replicas)
         {
-            long start = _knownStarts!.GetValueOrDefault(replica, Start);
-            bool isBetter = chosen is not var (earliest, holder) || start < earliest
-                || (start == earliest && state.InSync.Contains(replica) && !state.InSync.Contains(holder));
-            if (start < Start && isBetter)
+            long start = EarliestPossibleStart(state, replica);
+            (long, bool, bool) rank = (start, !_knownStarts!.ContainsKey(replica), !state.InSync.Contains(replica));
+            if (rank.CompareTo(best) < 0)
             {
-                chosen = new EarlierStart(start, replica);
+                (chosen, best) = (new EarlierStart(start, replica), rank);
             }
         }
 

@@ -117,7 +117,6 @@ internal sealed partial class Replica
             bool wasUnfit = IsUnfit;
             (_self, State) = (self, state);
             _fullFollowers.IntersectWith(state.Replicas);
-            ForgetRemovedHolder(state);
             _comparesStart |= isOtherEpoch && _log.IsStartUnchecked && !state.Suspect.Contains(self.Id);
             if (state.InSync.Contains(self.Id) || state.Eligible.Contains(self.Id))
             {
@@ -128,6 +127,7 @@ internal sealed partial class Replica
             if (!isOtherEpoch)
             {
                 _leader?.Learn(state, _clock());
+                UpdateHolder(state);
                 ProbeFollowers(state);
                 Commit();
                 if (wasUnfit != IsUnfit)
@@ -157,6 +157,7 @@ internal sealed partial class Replica
                 _leader = new PartitionLeader(self.Id, self.Epoch, state, _log.Epochs, End, settings, _clock());
                 _epochStart = End;
                 LeadWithUncheckedStart();
+                UpdateHolder(state);
                 _leader.Sync(_log.Synced.Offset, _clock());
                 DeleteBefore(state.MinStartOffset);
                 Commit();

@@ -20,8 +20,8 @@ internal sealed class MoveCalls(
     /// <summary>Returns the unassigned brokers that have later records of a partition than its replicas.</summary>
     public Func<StreamsMetadata, Topic, int, int[]> LeftOut { get; init; } = static (_, _, _) => [];
 
-    /// <summary>Returns the faults that a broker has reported; null if it has not reported yet.</summary>
-    public Func<int, IReadOnlyList<BrokerFault>?> FaultsOf { get; init; } = static _ => null;
+    /// <summary>Refuses reassignments that would lose a log's first records.</summary>
+    public FirstRecordsGuard? FirstRecords { get; init; }
 
     /// <summary>Returns the problems of brokers and partitions.</summary>
     public Func<StreamsFindings>? Findings { get; init; }
@@ -141,36 +141,10 @@ internal sealed class MoveCalls(
                 $"{replicas.Length} replicas: expected {state.ReplicationFactor}, since the request forbids a new replication factor");
         }
 
-        if (RefusalToDropFirstRecords(topic, requested.Index, requested.Replicas ?? []) is { } refusal)
-        {
-            return refusal;
-        }
-
-        return await ProposeAsync(topic, requested.Index, key => new StreamsCommand
-        {
-            Move = new MovePartition { Partition = key, Target = { requested.Replicas ?? [] } },
-        });
-    }
-
-    private Outcome? RefusalToDropFirstRecords(string name, int index, int[] target)
-    {
-        StreamsMetadata now = metadata();
-        var partition = new PartitionKey { Topic = Wire.Bytes(now.Find(name)?.Id ?? Guid.Empty), Index = index };
-        foreach (int broker in target.Where(now.IsAlive))
-        {
-            BrokerFault? fault = FaultsOf(broker)?.FirstOrDefault(
-                f => f is { Kind: BrokerFault.Types.Kind.MissingFirstRecords, IsResolved: false } && partition.Equals(f.Partition));
-            if (fault is not null && !target.Contains(fault.Peer)
-                && now.Brokers.GetValueOrDefault(fault.Peer) is { Standing: not BrokerStanding.Removed })
-            {
-                return new Outcome(
-                    KafkaError.InvalidReplicaAssignment,
-                    $"broker {fault.Peer} has offsets {fault.FirstOffset} to {fault.LastOffset}, which broker {broker} lacks: "
-                        + $"keep broker {fault.Peer}, and remove broker {broker} first");
-            }
-        }
-
-        return null;
+        MovePartition MoveOf(PartitionKey key) => new() { Partition = key, Target = { requested.Replicas ?? [] } };
+        var partition = new PartitionKey { Topic = Wire.Bytes(metadata().Find(topic)?.Id ?? Guid.Empty), Index = requested.Index };
+        return FirstRecords?.Refusal(metadata(), MoveOf(partition))
+            ?? await ProposeAsync(topic, requested.Index, key => new StreamsCommand { Move = MoveOf(key) });
     }
 
     private async Task<Outcome> ProposeAsync(string topic, int index, Func<PartitionKey, StreamsCommand> command) =>

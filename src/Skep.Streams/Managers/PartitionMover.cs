@@ -19,6 +19,7 @@ internal sealed partial class PartitionMover(
     private static readonly TimeSpan ShortPeriod = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
+    private readonly FirstRecordsGuard _firstRecords = new(reports.FaultsOf);
     private readonly Dictionary<int, (DiskCapacity Capacity, Dictionary<PartitionId, long> Sizes)> _disks = [];
     private StreamsMetadata? _seen;
     private TimeSpan _lastLook;
@@ -96,7 +97,8 @@ internal sealed partial class PartitionMover(
                 var views = metadata.Brokers.Keys.ToDictionary(static b => b, b => new BrokerView(
                     standings.IsSteady(b, now) && !unreachable.Contains(b), standings.IsGone(b, now), CapacityOf(b)));
                 Dictionary<PartitionId, long> sizes = Sizes();
-                commands.AddRange(Balancer.Next(metadata, views, p => sizes.GetValueOrDefault(p)));
+                commands.AddRange(Balancer.Next(metadata, views, p => sizes.GetValueOrDefault(p))
+                    .Where(c => c.Move is null || !_firstRecords.WouldLoseRecords(metadata, c.Move)));
                 _isBalanced = commands.Count == 0;
             }
 

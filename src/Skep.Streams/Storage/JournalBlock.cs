@@ -29,6 +29,12 @@ internal enum JournalKind
 
     /// <summary>The segment's own file is synced up to this offset. In place of a position, the entry has the last leader epoch.</summary>
     Synced = 8,
+
+    /// <summary>
+    /// Whether the log's start is unchecked (the position is 1), and the earlier start (the offset, or -1) of another broker (the segment).
+    /// Skep 0.3.0 skips it.
+    /// </summary>
+    StartCheck = 9,
 }
 
 /// <summary>An entry of the journal.</summary>

@@ -56,6 +56,7 @@ internal sealed partial class PartitionLog
         }
 
         // The journal may still name them.
+        bool wasUnchecked = IsStartUnchecked;
         _journal!.DeleteLater(DropBefore(before));
         long start = Start;
         _journal.Note(this, JournalKind.Start, new LogPlace(start, 0, 0), () =>
@@ -66,6 +67,11 @@ internal sealed partial class PartitionLog
                 OnSynced?.Invoke();
             }
         });
+        if (wasUnchecked)
+        {
+            // A replay over a later partition list would repeat the earlier entry, but not this deletion.
+            NoteStartCheck();
+        }
     }
 
     public void DeleteAll()

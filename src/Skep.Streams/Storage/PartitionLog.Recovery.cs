@@ -84,6 +84,9 @@ internal sealed partial class PartitionLog
                 // An entry that is older than the partition list must drop nothing: the segments here may yet be truncated.
                 DropBefore(place.Offset);
                 break;
+            case JournalKind.StartCheck:
+                ReplayStartCheck(place);
+                break;
             case JournalKind.Committed:
                 Committed = Math.Max(Committed, place.Offset);
                 break;

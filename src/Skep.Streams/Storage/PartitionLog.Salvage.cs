@@ -38,7 +38,7 @@ internal sealed partial class PartitionLog
         if (IsStartUnchecked != isUnchecked)
         {
             (IsStartUnchecked, EarlierStart) = (isUnchecked, null);
-            _journal!.WantCheckpoint();
+            NoteStartCheck();
         }
     }
 
@@ -48,7 +48,7 @@ internal sealed partial class PartitionLog
         if (IsStartUnchecked && EarlierStart != earlier)
         {
             EarlierStart = earlier;
-            _journal!.WantCheckpoint();
+            NoteStartCheck();
         }
     }
 
@@ -148,5 +148,15 @@ internal sealed partial class PartitionLog
         IDiskFile created = null!;
         Space.WithReserve(() => created = Disk.Create(name, 0));
         return created;
+    }
+
+    // A checkpoint would come too late: the records that follow are synced before it, and the replica may then be elected.
+    private void NoteStartCheck() => _journal!.Note(
+        this, JournalKind.StartCheck, new LogPlace(EarlierStart?.Start ?? -1, EarlierStart?.Broker ?? -1, IsStartUnchecked ? 1 : 0));
+
+    private void ReplayStartCheck(LogPlace place)
+    {
+        IsStartUnchecked = place.Position == 1;
+        EarlierStart = place.Offset >= 0 ? new EarlierStart(place.Offset, (int)place.Segment) : null;
     }
 }

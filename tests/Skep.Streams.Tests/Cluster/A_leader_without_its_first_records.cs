@@ -406,7 +406,7 @@ public sealed class A_leader_without_its_first_records
         }
     }
 
-    private static ModelPartition Upgraded(SimulatedCluster cluster, int[] incomplete)
+    internal static ModelPartition Upgraded(SimulatedCluster cluster, int[] incomplete)
     {
         ModelPartition partition = cluster.Create([1, 2, 3]);
         partition.Write(40);
@@ -460,11 +460,11 @@ public sealed class A_leader_without_its_first_records
         cluster.Until("it has moved", () => !partition.State.IsMoving && partition.State.Replicas.SequenceEqual(target), 30);
     }
 
-    private static BrokerFault AwaitReport(SimulatedCluster cluster, int broker)
+    internal static BrokerFault AwaitReport(SimulatedCluster cluster, int broker)
     {
         cluster.Until("it is reported", () => cluster.Reports(broker, Kind.MissingFirstRecords), 5);
         return Assert.Single(cluster[broker].Broker!.Faults.List(), static f => f is { Kind: Kind.MissingFirstRecords, IsResolved: false });
     }
 
-    private static PartitionLog LogOf(SimulatedBroker broker, ModelPartition partition) => broker.Broker!.Data.Get(partition.Id);
+    internal static PartitionLog LogOf(SimulatedBroker broker, ModelPartition partition) => broker.Broker!.Data.Get(partition.Id);
 }

@@ -207,7 +207,7 @@ internal sealed partial class Replica
 
     private void UpdateHolder(PartitionState state)
     {
-        if (_leader is null || !_log.IsStartUnchecked)
+        if (!_log.IsStartUnchecked)
         {
             return;
         }
@@ -220,7 +220,7 @@ internal sealed partial class Replica
         }
     }
 
-    // The follower that starts first. Of several, one that is known to, and then one that is in sync, since it can take over.
+    // The follower that starts first. A known start wins over an assumed one, and then an in-sync follower, since it can take over.
     private EarlierStart? ChooseHolder(PartitionState state)
     {
         EarlierStart? chosen = null;

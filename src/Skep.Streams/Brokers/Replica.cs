@@ -127,7 +127,6 @@ internal sealed partial class Replica
             if (!isOtherEpoch)
             {
                 _leader?.Learn(state, _clock());
-                UpdateHolder(state);
                 ProbeFollowers(state);
                 Commit();
                 if (wasUnfit != IsUnfit)
@@ -157,7 +156,6 @@ internal sealed partial class Replica
                 _leader = new PartitionLeader(self.Id, self.Epoch, state, _log.Epochs, End, settings, _clock());
                 _epochStart = End;
                 LeadWithUncheckedStart();
-                UpdateHolder(state);
                 _leader.Sync(_log.Synced.Offset, _clock());
                 DeleteBefore(state.MinStartOffset);
                 Commit();
@@ -204,6 +202,7 @@ internal sealed partial class Replica
             _syncing = _log.Synced.Offset >= Math.Min(_syncing.End, End) ? (End, now) : _syncing;
             if (_leader is { } leader)
             {
+                UpdateHolder(leader.State); // the holder's node may have been removed
                 leader.MayResign = mayResign;
                 leader.WantsToResign = IsUnfit || BlocksMove(leader.State) || now - _syncing.Since > MaxLag;
                 HearFollowers();
@@ -213,7 +212,7 @@ internal sealed partial class Replica
             }
 
             _log.StoreCommitted();
-            _needsTick = change is not null || !IsIdle;
+            _needsTick = change is not null || !IsIdle || (_leader is not null && _log.EarlierStart is not null);
             return change is not null && IsDue(change, now) ? change : null;
         }
     }

@@ -54,11 +54,13 @@ internal sealed partial class Balancer
     /// <param name="now">The cluster metadata.</param>
     /// <param name="views">The observed state of each broker.</param>
     /// <param name="sizeOf">The bytes of a partition, as far as they matter.</param>
+    /// <param name="losesRecords">Whether a partition would lose records if its move in progress ended with these replicas.</param>
     public static IReadOnlyList<StreamsCommand> Next(
-        StreamsMetadata now, IReadOnlyDictionary<int, BrokerView> views, Func<PartitionId, long> sizeOf)
+        StreamsMetadata now, IReadOnlyDictionary<int, BrokerView> views, Func<PartitionId, long> sizeOf,
+        Func<PartitionId, ImmutableArray<int>, bool>? losesRecords = null)
     {
         var balancer = new Balancer(now, views, sizeOf);
-        balancer.Redirect();
+        balancer.Redirect(losesRecords ?? (static (_, _) => false));
         balancer.Replace();
         balancer.SpreadOverRacks();
         balancer.SpreadReplicas();
@@ -72,7 +74,7 @@ internal sealed partial class Balancer
     }
 
     // A move whose target has died or is full is redirected or canceled. Without a leader, that target may have the only complete log.
-    private void Redirect()
+    private void Redirect(Func<PartitionId, ImmutableArray<int>, bool> losesRecords)
     {
         foreach (Place place in _places.Where(static p => p.State.IsMoving && p.State.Leader != PartitionState.NoLeader))
         {
@@ -82,13 +84,13 @@ internal sealed partial class Balancer
             {
                 if (Choose(place.Id, goal, bad) is { } better)
                 {
-                    if (_busy[better] < MaxConcurrent)
+                    if (_busy[better] < MaxConcurrent && !losesRecords(place.Id, goal.Replace(bad, better)))
                     {
                         goal = goal.Replace(bad, better);
                         Move(place, goal, bad, better, WhyFailed(bad));
                     }
                 }
-                else if (!state.Before.Contains(bad) && !state.Target.SequenceEqual(state.Before))
+                else if (!state.Before.Contains(bad) && !state.Target.SequenceEqual(state.Before) && !losesRecords(place.Id, state.Before))
                 {
                     Move(place, [], bad, bad, WhyFailed(bad));
                 }

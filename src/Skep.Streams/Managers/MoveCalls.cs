@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.Streams.Metadata;
@@ -141,10 +142,18 @@ internal sealed class MoveCalls(
                 $"{replicas.Length} replicas: expected {state.ReplicationFactor}, since the request forbids a new replication factor");
         }
 
-        MovePartition MoveOf(PartitionKey key) => new() { Partition = key, Target = { requested.Replicas ?? [] } };
-        var partition = new PartitionKey { Topic = Wire.Bytes(metadata().Find(topic)?.Id ?? Guid.Empty), Index = requested.Index };
-        return FirstRecords?.Refusal(metadata(), MoveOf(partition))
-            ?? await ProposeAsync(topic, requested.Index, key => new StreamsCommand { Move = MoveOf(key) });
+        // A request without replicas cancels the move in progress.
+        var partition = new PartitionId(metadata().Find(topic)?.Id ?? Guid.Empty, requested.Index);
+        ImmutableArray<int> target = requested.Replicas is null ? state?.Before ?? [] : [.. requested.Replicas];
+        if (FirstRecords?.Refusal(metadata(), partition, target) is { } refusal)
+        {
+            return refusal;
+        }
+
+        return await ProposeAsync(topic, requested.Index, key => new StreamsCommand
+        {
+            Move = new MovePartition { Partition = key, Target = { requested.Replicas ?? [] } },
+        });
     }
 
     private async Task<Outcome> ProposeAsync(string topic, int index, Func<PartitionKey, StreamsCommand> command) =>

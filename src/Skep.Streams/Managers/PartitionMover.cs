@@ -97,8 +97,8 @@ internal sealed partial class PartitionMover(
                 var views = metadata.Brokers.Keys.ToDictionary(static b => b, b => new BrokerView(
                     standings.IsSteady(b, now) && !unreachable.Contains(b), standings.IsGone(b, now), CapacityOf(b)));
                 Dictionary<PartitionId, long> sizes = Sizes();
-                commands.AddRange(Balancer.Next(metadata, views, p => sizes.GetValueOrDefault(p))
-                    .Where(c => c.Move is null || !_firstRecords.WouldLoseRecords(metadata, c.Move)));
+                commands.AddRange(Balancer.Next(
+                    metadata, views, p => sizes.GetValueOrDefault(p), (p, target) => _firstRecords.WouldLoseRecords(metadata, p, target)));
                 _isBalanced = commands.Count == 0;
             }
 

@@ -55,8 +55,9 @@ internal sealed partial class PartitionLog
             Flush();
         }
 
-        // The journal may still name them.
         bool wasUnchecked = IsStartUnchecked;
+
+        // The journal may still name them.
         _journal!.DeleteLater(DropBefore(before));
         long start = Start;
         _journal.Note(this, JournalKind.Start, new LogPlace(start, 0, 0), () =>
@@ -69,7 +70,7 @@ internal sealed partial class PartitionLog
         });
         if (wasUnchecked)
         {
-            // A replay over a later partition list would repeat the earlier entry, but not this deletion.
+            // A replay over a later partition list would repeat an earlier StartCheck entry, but not this deletion.
             NoteStartCheck();
         }
     }

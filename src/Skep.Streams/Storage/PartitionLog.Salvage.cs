@@ -15,7 +15,7 @@ internal sealed partial class PartitionLog
     /// </summary>
     public bool IsStartUnchecked { get; set; }
 
-    /// <summary>The broker whose log is known to start before this log's unchecked start. It may be down when this one restarts.</summary>
+    /// <summary>The broker whose log starts before this unchecked start, or may do so. It may be down when this one restarts.</summary>
     public EarlierStart? EarlierStart
     {
         get => IsStartUnchecked ? field : null;

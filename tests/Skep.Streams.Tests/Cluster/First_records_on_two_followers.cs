@@ -51,8 +51,10 @@ public sealed class First_records_on_two_followers
         EndFaultsAndCheck(cluster, partition);
     });
 
-    [Fact]
-    public void Are_kept_if_the_node_of_one_is_removed_while_the_other_one_is_down() => SimulatedCluster.ForSeeds(3, 5, cluster =>
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Are_kept_if_one_node_is_removed_while_the_other_is_down(int brokers) => SimulatedCluster.ForSeeds(3, brokers, cluster =>
     {
         ModelPartition partition = Upgraded(cluster, incomplete: [3]);
         cluster.Scheduler.Run(2);
@@ -60,8 +62,9 @@ public sealed class First_records_on_two_followers
         Array.ForEach(cluster.Brokers[..3], static broker => broker.Kill());
         cluster[3].Start();
 
-        cluster.Managers.Standings[cluster[removed].Machine] = BrokerStanding.Removed;
         cluster.Managers.Standings[cluster[down].Machine] = BrokerStanding.Lost;
+        cluster.Scheduler.Run(20);
+        cluster.Managers.Standings[cluster[removed].Machine] = BrokerStanding.Removed;
         cluster.Scheduler.Run(60);
 
         Assert.Contains(down, partition.State.Replicas);

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Skep.Kafka;
 using Skep.Streams.Access;
 using Skep.Streams.Managers;
+using Skep.Streams.Metadata;
 using Skep.Streams.Storage;
 using Skep.Streams.Tests.Metadata;
 using Skep.V1;
@@ -12,6 +13,7 @@ namespace Skep.Streams.Tests.Managers;
 public sealed class Moves_that_clients_ask_for
 {
     private readonly ManagersAtWork _managers = new();
+    private readonly Dictionary<int, BrokerFault[]> _faults = [];
     private readonly MoveCalls _calls;
 
     public Moves_that_clients_ask_for()
@@ -20,7 +22,10 @@ public sealed class Moves_that_clients_ask_for
         _managers.Create("a", 1, [1, 2], [2, 3]);
         _calls = new MoveCalls(
             () => _managers.State, (command, _) => Task.FromResult(_managers.Do(command)), static _ => new DiskCapacity(100, 40),
-            new AccessGuard(() => _managers.State.Access, TimeProvider.System, NullLogger.Instance));
+            new AccessGuard(() => _managers.State.Access, TimeProvider.System, NullLogger.Instance))
+        {
+            FirstRecords = new FirstRecordsGuard(broker => _faults.GetValueOrDefault(broker)),
+        };
     }
 
     [Fact]
@@ -45,6 +50,18 @@ public sealed class Moves_that_clients_ask_for
         Assert.Equal(0, await Move(null));
         Assert.Equal(KafkaError.NoReassignmentInProgress, await Move(null));
         Assert.Equal([1, 2], _managers.Partition(1).Replicas);
+    }
+
+    [Fact]
+    public async Task Are_not_canceled_if_only_a_new_replica_has_the_first_records()
+    {
+        await Move([1, 3, 4]);
+        _managers.ChangeInSync(1, 0, 1, 2, 3);
+        var partition = new PartitionKey { Topic = Wire.Bytes(_managers.State.Find("a")!.Id), Index = 0 };
+        _faults[1] = [new BrokerFault { Kind = BrokerFault.Types.Kind.MissingFirstRecords, Partition = partition, Peer = 3 }];
+
+        Assert.Equal(KafkaError.InvalidReplicaAssignment, await Move(null));
+        Assert.Contains(3, _managers.Partition(1).Replicas);
     }
 
     [Fact]

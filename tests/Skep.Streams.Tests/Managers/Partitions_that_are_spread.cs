@@ -114,6 +114,25 @@ public sealed class Partitions_that_are_spread
     }
 
     [Fact]
+    public void Are_not_held_up_by_moves_that_cannot_be_redirected_without_losing_records()
+    {
+        _managers.StartBrokers(5);
+        _managers.Create("1", 1, [.. Enumerable.Repeat<int[]>([1, 2], Balancer.MaxConcurrent + 1)]);
+        for (int index = 0; index <= Balancer.MaxConcurrent; index++)
+        {
+            var partition = new PartitionKey { Topic = Wire.Bytes(_managers.State.Find("1")!.Id), Index = index };
+            _managers.Do(new StreamsCommand { Move = new MovePartition { Partition = partition, Target = { 1, 4 } } });
+        }
+        _managers.Miss(4);
+        See(4, new BrokerView(IsSteady: false, IsGone: true, Ample));
+        Array.ForEach([2, 3], broker => See(broker, new BrokerView(IsSteady: false, IsGone: false, Ample)));
+
+        IReadOnlyList<StreamsCommand> commands = Next(losesRecords: static (partition, _) => partition.Index < Balancer.MaxConcurrent);
+
+        Assert.Equal(Balancer.MaxConcurrent, Assert.Single(commands).Move.Partition.Index);
+    }
+
+    [Fact]
     public void Have_replicas_in_as_many_racks_as_there_are()
     {
         _managers.StartBrokers(4, static b => b < 3 ? "east" : "west");
@@ -174,10 +193,12 @@ public sealed class Partitions_that_are_spread
     private void Stand(int broker, BrokerStanding standing) =>
         _managers.Do(new StreamsCommand { Standing = new ChangeStanding { Broker = broker, Standing = standing } });
 
-    private IReadOnlyList<StreamsCommand> Next(long size = 1) => Balancer.Next(
-        _managers.State,
-        _managers.State.Brokers.Keys.ToDictionary(static b => b, b => _views.GetValueOrDefault(b, new BrokerView(true, false, Ample))),
-        _ => size);
+    private IReadOnlyList<StreamsCommand> Next(long size = 1, Func<PartitionId, ImmutableArray<int>, bool>? losesRecords = null) =>
+        Balancer.Next(
+            _managers.State,
+            _managers.State.Brokers.Keys.ToDictionary(static b => b, b => _views.GetValueOrDefault(b, new BrokerView(true, false, Ample))),
+            _ => size,
+            losesRecords);
 
     // Does what the balancer says, and lets copies come in, until there is nothing to do.
     private void Settle()

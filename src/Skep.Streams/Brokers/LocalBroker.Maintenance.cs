@@ -22,6 +22,7 @@ internal sealed partial class LocalBroker
     private readonly ITimer[] _timers;
     private readonly RangeRepair _repair;
     private readonly CancellationTokenSource _stopping = new();
+    private readonly Lock _firstRecordsGate = new();
     private HashSet<FaultKey> _refusals = [];
     private HashSet<FaultKey> _missingFirstRecords = [];
     private volatile bool _isReportDue;
@@ -280,7 +281,16 @@ internal sealed partial class LocalBroker
         _refusals = refusals;
     }
 
+    // Two timers call this: that of the disk, and that of the report.
     private void NoteMissingFirstRecords()
+    {
+        lock (_firstRecordsGate)
+        {
+            UpdateFaultsOfFirstRecords();
+        }
+    }
+
+    private void UpdateFaultsOfFirstRecords()
     {
         var faults = new HashSet<FaultKey>();
         foreach ((_, Replica replica) in _replicas)
@@ -321,9 +331,14 @@ internal sealed partial class LocalBroker
             return;
         }
 
-        (_isReportDue, _reported) = (false, (Faults.Version, Now));
+        // The managers take a report with metadata and without this fault as proof that other replicas may be removed.
+        _isReportDue = false;
+        bool lacksMetadata = ReferenceEquals(Metadata, StreamsMetadata.Empty);
+        NoteMissingFirstRecords();
+
+        _reported = (Faults.Version, Now);
         var report = new BrokerDisk { TotalBytes = Disk.TotalBytes, FreeBytes = Disk.FreeBytes, Faults = { Faults.List() } };
-        report.LacksMetadata = ReferenceEquals(Metadata, StreamsMetadata.Empty);
+        report.LacksMetadata = lacksMetadata;
         report.Partitions.AddRange(_replicas.Values
             .Select(static r => new PartitionSize { Partition = Key(r.Id), SizeBytes = r.SizeBytes })
             .Where(static s => s.SizeBytes > 0).OrderByDescending(static s => s.SizeBytes).Take(MaxReportedSizes));

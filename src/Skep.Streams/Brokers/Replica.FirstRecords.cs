@@ -94,6 +94,15 @@ internal sealed partial class Replica
         return false;
     }
 
+    // Their progress was counted under the previous state, in which their joining may not have ended a move.
+    private void RecheckJoiningFollowers(PartitionState state)
+    {
+        if (_log.IsStartUnchecked && state.IsMoving)
+        {
+            _leader?.ForgetProgressOfOutOfSync();
+        }
+    }
+
     private bool MayCompleteRemovalOfHolder(PartitionState state, ReplicaRequest request)
     {
         bool removesHolder = false;

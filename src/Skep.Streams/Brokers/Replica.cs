@@ -127,6 +127,7 @@ internal sealed partial class Replica
             if (!isOtherEpoch)
             {
                 _leader?.Learn(state, _clock());
+                RecheckJoiningFollowers(state);
                 ProbeFollowers(state);
                 Commit();
                 if (wasUnfit != IsUnfit)

@@ -29,6 +29,9 @@ internal sealed class BrokerReports
     /// <summary>The faults in a broker's latest report; null if it has not reported to this leader yet.</summary>
     public IReadOnlyList<BrokerFault>? FaultsOf(int broker) => _reports.GetValueOrDefault(broker)?.Faults;
 
+    /// <summary>Whether a broker has reported on its logs since it last started.</summary>
+    public bool HasCurrentReport(StreamsMetadata metadata, int broker) => CurrentReport(metadata, broker) is not null;
+
     /// <summary>The high watermarks in a broker's latest report.</summary>
     public IReadOnlyList<HighWatermarks> HighWatermarksOf(int broker) => _reports.GetValueOrDefault(broker)?.HighWatermarks ?? [];
 
@@ -189,7 +192,7 @@ internal sealed class BrokerReports
     }
 
     private bool HaveAllReported(StreamsMetadata metadata) =>
-        metadata.Brokers.Keys.Where(metadata.IsAlive).All(broker => CurrentReport(metadata, broker) is not null);
+        metadata.Brokers.Keys.Where(metadata.IsAlive).All(broker => HasCurrentReport(metadata, broker));
 
     private bool HasNoFault(int broker) => FaultsOf(broker) is { } faults && faults.All(static fault => fault.IsResolved);
 

@@ -8,24 +8,47 @@ using Skep.V1;
 namespace Skep.Streams.Managers;
 
 /// <summary>Finds moves whose target includes a replica without the log's first records, but not the replica that has them.</summary>
-/// <param name="faultsOf">Returns the faults that a broker has reported; null if it has not reported yet.</param>
-internal sealed class FirstRecordsGuard(Func<int, IReadOnlyList<BrokerFault>?> faultsOf)
+/// <remarks>
+/// The partition's leader holds back a move that copies its log. One that only removes replicas may end without the leader, so it needs
+/// the current reports of the remaining brokers.
+/// </remarks>
+internal sealed class FirstRecordsGuard(BrokerReports reports)
 {
-    /// <summary>The response to an operator who asks for such a move; null for any other.</summary>
-    public Outcome? Refusal(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target) =>
-        FindFault(now, partition, target) is var (broker, fault)
-            ? new Outcome(
+    /// <summary>The response to an operator who asks for such a move, or for one that may be; null for any other.</summary>
+    public Outcome? Refusal(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
+    {
+        if (FindFault(now, partition, target) is var (broker, fault))
+        {
+            return new Outcome(
                 KafkaError.InvalidReplicaAssignment,
                 $"broker {fault.Peer} has offsets {fault.FirstOffset} to {fault.LastOffset}, which broker {broker} lacks: "
-                    + $"keep broker {fault.Peer}, and remove broker {broker} first")
+                    + $"keep broker {fault.Peer}, and remove broker {broker} first");
+        }
+
+        if (OnlyRemoves(now, partition, target) && !target.Any(now.IsAlive))
+        {
+            return new Outcome(
+                KafkaError.InvalidReplicaAssignment,
+                $"none of the remaining brokers responds: start broker {target[0]}, or add one that does");
+        }
+
+        return AwaitedBroker(now, partition, target) is { } awaited
+            ? new Outcome(KafkaError.RequestTimedOut, $"broker {awaited} has not reported whether its log is complete; try again")
+            : null;
+    }
+
+    /// <summary>A live broker whose report is needed to decide about the move; null if there is none.</summary>
+    public int? AwaitedBroker(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target) =>
+        OnlyRemoves(now, partition, target)
+            ? target.Where(broker => now.IsAlive(broker) && !reports.HasCurrentReport(now, broker)).Cast<int?>().FirstOrDefault()
             : null;
 
-    /// <summary>Whether the records would be lost if the move in progress got this target.</summary>
+    /// <summary>Whether the records may be lost if the move in progress got this target.</summary>
     public bool WouldLoseRecords(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
     {
         if (FindFault(now, partition, target) is not var (_, fault))
         {
-            return false;
+            return AwaitedBroker(now, partition, target) is not null;
         }
 
         // An original replica stays until the move ends, and the leader lets no new one end it without the records.
@@ -34,14 +57,32 @@ internal sealed class FirstRecordsGuard(Func<int, IReadOnlyList<BrokerFault>?> f
         return !awaitsNewReplica || !state.Before.Contains(fault.Peer);
     }
 
+    private static PartitionState? StateOf(StreamsMetadata now, PartitionId partition) =>
+        now.Find(partition.Topic)?.Partitions.ElementAtOrDefault(partition.Index);
+
+    // A new replica that is still catching up does not count: nothing depends on it yet.
+    private static bool OnlyRemoves(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
+    {
+        if (target.IsEmpty || StateOf(now, partition) is not { } state)
+        {
+            return false;
+        }
+
+        ImmutableArray<int> present = state.IsMoving ? [.. state.Before.Union(state.InSync)] : state.Replicas;
+        int remaining = present.Count(target.Contains);
+        return remaining == target.Length && remaining < present.Length;
+    }
+
+    // The last report of a broker that is down counts too: the move would end as soon as it returns.
     private (int Broker, BrokerFault Fault)? FindFault(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
     {
         var key = new PartitionKey { Topic = Wire.Bytes(partition.Topic), Index = partition.Index };
-        foreach (int broker in target.Where(now.IsAlive))
+        ImmutableArray<int> replicas = StateOf(now, partition)?.Replicas ?? [];
+        foreach (int broker in target)
         {
-            BrokerFault? fault = faultsOf(broker)?.FirstOrDefault(
+            BrokerFault? fault = reports.FaultsOf(broker)?.FirstOrDefault(
                 f => f is { Kind: BrokerFault.Types.Kind.MissingFirstRecords, IsResolved: false } && key.Equals(f.Partition));
-            if (fault is not null && !target.Contains(fault.Peer)
+            if (fault is not null && replicas.Contains(fault.Peer) && !target.Contains(fault.Peer)
                 && now.Brokers.GetValueOrDefault(fault.Peer) is { Standing: not BrokerStanding.Removed })
             {
                 return (broker, fault);

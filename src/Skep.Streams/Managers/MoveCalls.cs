@@ -21,8 +21,8 @@ internal sealed class MoveCalls(
     /// <summary>Returns the unassigned brokers that have later records of a partition than its replicas.</summary>
     public Func<StreamsMetadata, Topic, int, int[]> LeftOut { get; init; } = static (_, _, _) => [];
 
-    /// <summary>Refuses reassignments that would lose a log's first records.</summary>
-    public FirstRecordsGuard? FirstRecords { get; init; }
+    /// <summary>Returns the refusal of a reassignment that may lose a log's first records; null for any other.</summary>
+    public required Func<PartitionId, ImmutableArray<int>, Task<Outcome?>> CheckFirstRecords { get; init; }
 
     /// <summary>Returns the problems of brokers and partitions.</summary>
     public Func<StreamsFindings>? Findings { get; init; }
@@ -145,7 +145,7 @@ internal sealed class MoveCalls(
         // A request without replicas cancels the move in progress.
         var partition = new PartitionId(metadata().Find(topic)?.Id ?? Guid.Empty, requested.Index);
         ImmutableArray<int> target = requested.Replicas is null ? state?.Before ?? [] : [.. requested.Replicas];
-        if (FirstRecords?.Refusal(metadata(), partition, target) is { } refusal)
+        if (await CheckFirstRecords(partition, target) is { } refusal)
         {
             return refusal;
         }

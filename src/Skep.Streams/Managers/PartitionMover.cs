@@ -19,7 +19,7 @@ internal sealed partial class PartitionMover(
     private static readonly TimeSpan ShortPeriod = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
-    private readonly FirstRecordsGuard _firstRecords = new(reports.FaultsOf);
+    private readonly FirstRecordsGuard _firstRecords = new(reports);
     private readonly Dictionary<int, (DiskCapacity Capacity, Dictionary<PartitionId, long> Sizes)> _disks = [];
     private StreamsMetadata? _seen;
     private TimeSpan _lastLook;

@@ -1,5 +1,8 @@
+using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Skep.Raft;
+using Skep.Streams.Metadata;
+using Skep.Streams.Storage;
 using Skep.V1;
 
 namespace Skep.Streams.Managers;
@@ -134,6 +137,18 @@ public sealed partial class StreamsService
         }
 
         return null;
+    }
+
+    // The brokers report as soon as they have started, or have connected to a new leader.
+    private async Task<Outcome?> CheckFirstRecordsAsync(PartitionId partition, ImmutableArray<int> target)
+    {
+        var guard = new FirstRecordsGuard(Reports);
+        for (TimeSpan end = Now + BrokerWatch.MaxSilence; Now < end && guard.AwaitedBroker(Metadata, partition, target) is not null;)
+        {
+            await Task.Delay(Period, _time);
+        }
+
+        return guard.Refusal(Metadata, partition, target);
     }
 
     [LoggerMessage(EventId = 2603, Level = LogLevel.Error, Message = "Unexpected error in the streams controller loop; continuing")]

@@ -97,6 +97,9 @@ internal sealed class StreamsFindings(
 
     private bool Has(int broker, Kind kind) => faultsOf?.Invoke(broker)?.Any(f => f.Kind == kind && !f.IsResolved) == true;
 
+    private bool IsHolderOfFirstRecords(int broker) => metadata.Brokers.Keys.SelectMany(reporter => faultsOf?.Invoke(reporter) ?? [])
+        .Any(f => f is { Kind: Kind.MissingFirstRecords, IsResolved: false } && f.Peer == broker);
+
     private string NameOf(Broker broker) => $"{broker.Id} ({nameOfNode(broker.NodeId)})";
 
     private IEnumerable<Found> Find(Broker[] brokers, Topic? only)
@@ -151,6 +154,11 @@ internal sealed class StreamsFindings(
             ? "Its machine was shut down: start it, or wait for its reboot."
             : "Check that swarmd runs there and reaches the managers.";
         string demotion = node.Role == NodeRole.Manager ? $"swarmctl node demote {broker.NodeId}, and then " : "";
+        if (IsHolderOfFirstRecords(broker.Id))
+        {
+            advice += " Other replicas lack records that it has: removing its node gives them up, unless another broker has them too.";
+        }
+
         return $"Broker {NameOf(broker)} does not respond{lost}. {advice} If the node is permanently gone, remove it: "
             + $"{demotion}swarmctl node rm --force {broker.NodeId}";
     }

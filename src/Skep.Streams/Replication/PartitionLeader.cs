@@ -155,6 +155,18 @@ public sealed class PartitionLeader
         Commit(now);
     }
 
+    /// <summary>Makes the out-of-sync followers prove again that they have caught up.</summary>
+    internal void ForgetProgressOfOutOfSync()
+    {
+        foreach ((int replica, Progress follower) in _followers)
+        {
+            if (!State.InSync.Contains(replica))
+            {
+                follower.Forget();
+            }
+        }
+    }
+
     /// <summary>
     /// Whether writes and deletions wait for a follower. Those that may be in sync already count, and those that may have left still do.
     /// So do those that are about to come in: under steady load they would never have all that is committed.

@@ -201,6 +201,21 @@ public sealed class A_leader_without_its_first_records
         SimulatedCluster.Run(seed: 19693084, 4, static cluster => MoveDuringBothFailures(cluster, lost: 1, other: 2));
 
     [Fact]
+    public void Has_the_status_warn_before_the_removal_of_the_node_that_has_them() => SimulatedCluster.ForSeeds(1, 3, cluster =>
+    {
+        Upgraded(cluster, incomplete: [2, 3]);
+        AwaitReport(cluster, 3);
+
+        Array.ForEach(cluster.Brokers[..2], static broker => broker.Kill());
+        cluster.Scheduler.Run(6);
+
+        IEnumerable<int> warnedOf = cluster.Managers.Leader.Service.Findings().OfCluster().Findings
+            .Where(static finding => finding.Text.Contains("removing its node gives them up", StringComparison.Ordinal))
+            .Select(static finding => finding.Broker);
+        Assert.Equal([1], warnedOf);
+    });
+
+    [Fact]
     public void Lets_a_move_replace_a_removed_broker_that_has_them() => SimulatedCluster.ForSeeds(3, 4, cluster =>
     {
         ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);

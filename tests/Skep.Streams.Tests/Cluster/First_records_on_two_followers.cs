@@ -34,22 +34,12 @@ public sealed class First_records_on_two_followers
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 1)]
-    public void Are_kept_by_a_move_that_only_removes_the_other_one(int wiped, int down) => SimulatedCluster.ForSeeds(3, 4, cluster =>
-    {
-        ModelPartition partition = Upgraded(cluster, incomplete: [3]);
-        cluster[down].Kill();
-        cluster[wiped].Kill();
-        cluster.Until("only the leader is in sync", () => partition.State.InSync is [3]);
-        partition.Move(3, wiped);
+    public void Are_kept_by_a_move_that_only_removes_the_other_one(int wiped, int down) =>
+        SimulatedCluster.ForSeeds(3, 4, cluster => RemoveTheOtherOne(cluster, wiped, down));
 
-        cluster[wiped].Disk = new SimulatedDisk();
-        cluster[wiped].Start();
-        cluster.Scheduler.Run(30);
-
-        Assert.Contains(down, partition.State.Replicas);
-        Assert.Equal($"broker {down} has them", AwaitReport(cluster, 3).Detail);
-        EndFaultsAndCheck(cluster, partition);
-    });
+    [Fact]
+    public void Are_kept_if_the_empty_follower_catches_up_before_the_leader_learns_of_that_move() =>
+        SimulatedCluster.Run(seed: 74088028, 4, static cluster => RemoveTheOtherOne(cluster, wiped: 1, down: 2));
 
     [Theory]
     [InlineData(3)]
@@ -98,6 +88,42 @@ public sealed class First_records_on_two_followers
     [Fact]
     public void Are_kept_if_a_move_could_be_redirected_to_a_replica_that_is_just_rejoining() =>
         SimulatedCluster.Run(seed: 29669864, 5, TakeRandomSteps);
+
+    [Fact]
+    public void Survive_random_removals_of_replicas_right_after_each_fault() => SimulatedCluster.ForSeeds(20, 5, cluster =>
+    {
+        ModelPartition partition = Upgraded(cluster, incomplete: [3]);
+        cluster.Scheduler.Run(2);
+        LoseOneOfTwoCopies(cluster, partition);
+
+        // Nothing can protect a copy that is removed before anyone knows that the other one is lost.
+        cluster.Scheduler.Run(2);
+        for (int step = 0; step < 8; step++)
+        {
+            TakeRandomStep(cluster, partition);
+            cluster.Scheduler.Run(cluster.Random.Next(3) == 0 ? 6 : cluster.Random.NextDouble());
+            RemoveReplicas(cluster, partition);
+        }
+
+        EndFaultsAndCheck(cluster, partition);
+    });
+
+    private static void RemoveTheOtherOne(SimulatedCluster cluster, int wiped, int down)
+    {
+        ModelPartition partition = Upgraded(cluster, incomplete: [3]);
+        cluster[down].Kill();
+        cluster[wiped].Kill();
+        cluster.Until("only the leader is in sync", () => partition.State.InSync is [3]);
+        partition.Move(3, wiped);
+
+        cluster[wiped].Disk = new SimulatedDisk();
+        cluster[wiped].Start();
+        cluster.Scheduler.Run(30);
+
+        Assert.Contains(down, partition.State.Replicas);
+        Assert.Equal($"broker {down} has them", AwaitReport(cluster, 3).Detail);
+        EndFaultsAndCheck(cluster, partition);
+    }
 
     private static void TakeRandomSteps(SimulatedCluster cluster)
     {
@@ -162,8 +188,24 @@ public sealed class First_records_on_two_followers
         int[] others = [.. cluster.Brokers.Select(static broker => broker.Id).Where(broker => broker != leader)];
         cluster.Random.Shuffle(others);
         int[] target = [leader, .. others[..cluster.Random.Next(1, 3)]];
+        AskToReassign(cluster, leader, target);
+    }
+
+    // Without a look at the status.
+    private static void RemoveReplicas(SimulatedCluster cluster, ModelPartition partition)
+    {
+        int[] replicas = [.. partition.State.Replicas];
+        cluster.Random.Shuffle(replicas);
+        if (replicas.Length > 2 && Array.Find(cluster.Brokers, static broker => broker.Process.Runs) is { } running)
+        {
+            AskToReassign(cluster, running.Id, replicas[..2]);
+        }
+    }
+
+    private static void AskToReassign(SimulatedCluster cluster, int broker, int[] target)
+    {
         cluster.Log.Note($"the operator reassigns to {string.Join(',', target)}");
-        cluster.ClientOf(leader).Ask<AlterPartitionReassignmentsResponse>(1, new AlterPartitionReassignmentsRequest
+        cluster.ClientOf(broker).Ask<AlterPartitionReassignmentsResponse>(1, new AlterPartitionReassignmentsRequest
         {
             Topics = [new ReassignTopic { Name = "topic1", Partitions = [new ReassignPartition { Index = 0, Replicas = target }] }],
         });

@@ -13,7 +13,7 @@ namespace Skep.Streams.Tests.Managers;
 public sealed class Moves_that_clients_ask_for
 {
     private readonly ManagersAtWork _managers = new();
-    private readonly Dictionary<int, BrokerFault[]> _faults = [];
+    private readonly BrokerReports _reports = new();
     private readonly MoveCalls _calls;
 
     public Moves_that_clients_ask_for()
@@ -24,7 +24,8 @@ public sealed class Moves_that_clients_ask_for
             () => _managers.State, (command, _) => Task.FromResult(_managers.Do(command)), static _ => new DiskCapacity(100, 40),
             new AccessGuard(() => _managers.State.Access, TimeProvider.System, NullLogger.Instance))
         {
-            FirstRecords = new FirstRecordsGuard(broker => _faults.GetValueOrDefault(broker)),
+            CheckFirstRecords = (partition, target) =>
+                Task.FromResult(new FirstRecordsGuard(_reports).Refusal(_managers.State, partition, target)),
         };
     }
 
@@ -58,10 +59,22 @@ public sealed class Moves_that_clients_ask_for
         await Move([1, 3, 4]);
         _managers.ChangeInSync(1, 0, 1, 2, 3);
         var partition = new PartitionKey { Topic = Wire.Bytes(_managers.State.Find("a")!.Id), Index = 0 };
-        _faults[1] = [new BrokerFault { Kind = BrokerFault.Types.Kind.MissingFirstRecords, Partition = partition, Peer = 3 }];
+        Report(1, new BrokerFault { Kind = BrokerFault.Types.Kind.MissingFirstRecords, Partition = partition, Peer = 3 });
 
         Assert.Equal(KafkaError.InvalidReplicaAssignment, await Move(null));
         Assert.Contains(3, _managers.Partition(1).Replicas);
+    }
+
+    [Fact]
+    public async Task Remove_replicas_only_after_the_remaining_broker_has_reported_in_its_present_run()
+    {
+        Assert.Equal(KafkaError.RequestTimedOut, await Move([1]));
+        _reports.Put(1, _managers.State.Brokers[1].Record.Epoch - 1, new BrokerDisk());
+        Assert.Equal(KafkaError.RequestTimedOut, await Move([1]));
+
+        Report(1);
+
+        Assert.Equal(0, await Move([1]));
     }
 
     [Fact]
@@ -89,6 +102,9 @@ public sealed class Moves_that_clients_ask_for
             ? (p.PartitionId, p.ErrorCode) : default);
         Assert.Equal(1, _managers.Partition(1).Leader);
     }
+
+    private void Report(int broker, params BrokerFault[] faults) =>
+        _reports.Put(broker, _managers.State.Brokers[broker].Record.Epoch, new BrokerDisk { Faults = { faults } });
 
     private Task<ListPartitionReassignmentsResponse> List() =>
         RequestFetch<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(46, 0, new ListPartitionReassignmentsRequest());

@@ -18,6 +18,9 @@ internal readonly record struct FaultKey(Kind Kind, PartitionId? Partition = nul
 /// <param name="nameOf">Names a partition as users know it.</param>
 internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, string> nameOf, ILogger logger)
 {
+    /// <summary>The most replicas without their first records that a broker reports at a time.</summary>
+    public const int MaxMissingFirstRecords = 500;
+
     private const int MaxFaults = 1_000;
     private static readonly TimeSpan KeepResolved = TimeSpan.FromHours(1);
 
@@ -123,8 +126,9 @@ internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, 
 
             if (_faults.Count >= MaxFaults && !_faults.ContainsKey(key))
             {
-                // Resolved faults go first, and those of the whole broker last.
-                _faults.Remove(_faults.MinBy(static f => (f.Value.Resolved is null, f.Key.Partition is null, f.Value.Since)).Key);
+                // Resolved faults go first. Those of the whole broker go last, with those that the managers check reassignments against.
+                static bool IsEssential(FaultKey key) => key.Partition is null || key.Kind == Kind.MissingFirstRecords;
+                _faults.Remove(_faults.MinBy(static f => (f.Value.Resolved is null, IsEssential(f.Key), f.Value.Since)).Key);
             }
 
             DateTimeOffset now = time.GetUtcNow();

@@ -302,6 +302,12 @@ internal sealed partial class LocalBroker
             }
         }
 
+        if (faults.Count > BrokerFaults.MaxMissingFirstRecords)
+        {
+            // The others are reported as these are resolved.
+            faults = [.. faults.OrderByDescending(_missingFirstRecords.Contains).Take(BrokerFaults.MaxMissingFirstRecords)];
+        }
+
         foreach (FaultKey found in faults.Except(_missingFirstRecords))
         {
             Faults.Raise(found, $"broker {found.Peer} has them");
@@ -331,7 +337,7 @@ internal sealed partial class LocalBroker
             return;
         }
 
-        // The managers take a report with metadata and without this fault as proof that other replicas may be removed.
+        // The managers let other replicas be removed after a report with metadata, so it must have the current faults of first records.
         _isReportDue = false;
         bool lacksMetadata = ReferenceEquals(Metadata, StreamsMetadata.Empty);
         NoteMissingFirstRecords();

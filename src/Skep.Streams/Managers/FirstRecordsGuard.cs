@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Skep.Kafka;
+using Skep.Streams.Brokers;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.Streams.Storage;
@@ -25,11 +26,18 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
                     + $"keep broker {fault.Peer}, and remove broker {broker} first");
         }
 
-        if (OnlyRemoves(now, partition, target) && !target.Any(now.IsAlive))
+        bool cancels = StateOf(now, partition)?.Before.SequenceEqual(target) == true;
+        if (!cancels && OnlyRemoves(now, partition, target) && !target.Any(now.IsAlive))
+        {
+            return new Outcome(
+                KafkaError.InvalidReplicaAssignment, "none of the remaining brokers responds: start one of them, or add one that does");
+        }
+
+        if (BrokerWithUnlistedFaults(now, partition, target) is { } overloaded)
         {
             return new Outcome(
                 KafkaError.InvalidReplicaAssignment,
-                $"none of the remaining brokers responds: start broker {target[0]}, or add one that does");
+                $"broker {overloaded} lacks the first records of too many partitions to report them all: repair the reported ones first");
         }
 
         return AwaitedBroker(now, partition, target) is { } awaited
@@ -48,7 +56,7 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
     {
         if (FindFault(now, partition, target) is not var (_, fault))
         {
-            return AwaitedBroker(now, partition, target) is not null;
+            return AwaitedBroker(now, partition, target) is not null || BrokerWithUnlistedFaults(now, partition, target) is not null;
         }
 
         // An original replica stays until the move ends, and the leader lets no new one end it without the records.
@@ -68,20 +76,33 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
             return false;
         }
 
-        ImmutableArray<int> present = state.IsMoving ? [.. state.Before.Union(state.InSync)] : state.Replicas;
+        ImmutableArray<int> present =
+            state.IsMoving ? [.. state.Before.Union(state.InSync).Union(state.Eligible).Union(state.Suspect)] : state.Replicas;
         int remaining = present.Count(target.Contains);
         return remaining == target.Length && remaining < present.Length;
+    }
+
+    private static bool IsOf(BrokerFault fault, PartitionId partition) =>
+        fault.Partition.Index == partition.Index && Wire.Id(fault.Partition.Topic) == partition.Topic;
+
+    private IEnumerable<BrokerFault> FaultsOf(int broker) =>
+        reports.FaultsOf(broker)?.Where(static f => f is { Kind: BrokerFault.Types.Kind.MissingFirstRecords, IsResolved: false }) ?? [];
+
+    // A full list says nothing about the partitions that are not in it.
+    private int? BrokerWithUnlistedFaults(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
+    {
+        bool MayOmitIt(int broker) =>
+            FaultsOf(broker).Count() >= BrokerFaults.MaxMissingFirstRecords && !FaultsOf(broker).Any(f => IsOf(f, partition));
+        return OnlyRemoves(now, partition, target) ? target.Where(MayOmitIt).Cast<int?>().FirstOrDefault() : null;
     }
 
     // The last report of a broker that is down counts too: the move would end as soon as it returns.
     private (int Broker, BrokerFault Fault)? FindFault(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
     {
-        var key = new PartitionKey { Topic = Wire.Bytes(partition.Topic), Index = partition.Index };
         ImmutableArray<int> replicas = StateOf(now, partition)?.Replicas ?? [];
         foreach (int broker in target)
         {
-            BrokerFault? fault = reports.FaultsOf(broker)?.FirstOrDefault(
-                f => f is { Kind: BrokerFault.Types.Kind.MissingFirstRecords, IsResolved: false } && key.Equals(f.Partition));
+            BrokerFault? fault = FaultsOf(broker).FirstOrDefault(f => IsOf(f, partition));
             if (fault is not null && replicas.Contains(fault.Peer) && !target.Contains(fault.Peer)
                 && now.Brokers.GetValueOrDefault(fault.Peer) is { Standing: not BrokerStanding.Removed })
             {

@@ -139,11 +139,12 @@ public sealed partial class StreamsService
         return null;
     }
 
-    // The brokers report as soon as they have started, or have connected to a new leader.
+    // The brokers report as soon as they have started, or have connected to a new leader. The wait also covers their periodic report.
     private async Task<Outcome?> CheckFirstRecordsAsync(PartitionId partition, ImmutableArray<int> target)
     {
         var guard = new FirstRecordsGuard(Reports);
-        for (TimeSpan end = Now + BrokerWatch.MaxSilence; Now < end && guard.AwaitedBroker(Metadata, partition, target) is not null;)
+        TimeSpan end = Now + (2 * BrokerWatch.MaxSilence);
+        while (Now < end && guard.AwaitedBroker(Metadata, partition, target) is not null)
         {
             await Task.Delay(Period, _time);
         }

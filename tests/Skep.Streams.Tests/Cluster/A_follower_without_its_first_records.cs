@@ -213,9 +213,9 @@ public sealed class A_follower_without_its_first_records
     }
 
     // The partition list of Skep 0.3.0 lacks the last section: a count, and here one flag.
-    internal static void StartUpgraded(SimulatedBroker broker)
+    internal static void StartUpgraded(SimulatedBroker broker, int logs = 1)
     {
-        ReadOnlySpan<byte> released = broker.Disk.ReadMetadata(DataRecovery.PartitionsFile, out _)!.Value.Span[..^(sizeof(int) + 1)];
+        ReadOnlySpan<byte> released = broker.Disk.ReadMetadata(DataRecovery.PartitionsFile, out _)!.Value.Span[..^(sizeof(int) + logs)];
         var list = new KafkaWriter();
         released.CopyTo(list.Room(released.Length));
         broker.Disk.WriteMetadata(DataRecovery.PartitionsFile, list, new DiskSpace(broker.Disk, () => broker.Disk.Capacity));

@@ -292,6 +292,33 @@ public sealed class A_leader_without_its_first_records
     });
 
     [Fact]
+    public void Is_guarded_and_reported_in_turn_if_it_lacks_those_of_more_partitions_than_a_report_lists() =>
+        SimulatedCluster.Run(seed: 0, 3, cluster =>
+        {
+            ModelPartition[] partitions =
+                [.. Enumerable.Range(0, BrokerFaults.MaxMissingFirstRecords + 1).Select(_ => cluster.Create([3, 1, 2]))];
+            Array.ForEach(partitions, static partition => partition.Write(1));
+            cluster.Scheduler.Run(1);
+            UpgradeWithBroker3AsLeader(
+                cluster, partitions[0], incomplete: [3], _ => Array.ForEach(partitions, p => SetStart(LogOf(cluster[3], p), p.End)));
+            cluster.Scheduler.Run(3);
+            HashSet<Guid> ReportedTopics() =>
+            [
+                .. cluster[3].Broker!.Faults.List().Where(static f => f is { Kind: Kind.MissingFirstRecords, IsResolved: false })
+                    .Select(static f => Wire.Id(f.Partition.Topic)),
+            ];
+            HashSet<Guid> reported = ReportedTopics();
+            ModelPartition unlisted = Assert.Single(partitions, p => !reported.Contains(p.Id.Topic));
+
+            Assert.Equal(
+                "broker 3 lacks the first records of too many partitions to report them all: repair the reported ones first",
+                A_reassignment_that_only_removes_replicas.Reassign(cluster, unlisted, 3));
+
+            Move(cluster, partitions.First(p => p != unlisted), 1, 2);
+            cluster.Until("it is reported", () => ReportedTopics().Contains(unlisted.Id.Topic), 5);
+        });
+
+    [Fact]
     public void Stays_reported_when_it_becomes_a_follower_and_after_its_restart() => SimulatedCluster.ForSeeds(5, 3, cluster =>
     {
         ModelPartition partition = Upgraded(cluster, incomplete: [3]);
@@ -459,10 +486,10 @@ public sealed class A_leader_without_its_first_records
         }
 
         cluster.Network.Heal();
-        A_follower_without_its_first_records.StartUpgraded(cluster[3]);
+        A_follower_without_its_first_records.StartUpgraded(cluster[3], cluster.Partitions.Count);
         cluster.Until("it leads", () => partition.State.Leader == 3);
         followers ??= [1, 2];
-        Array.ForEach(followers, follower => A_follower_without_its_first_records.StartUpgraded(cluster[follower]));
+        Array.ForEach(followers, id => A_follower_without_its_first_records.StartUpgraded(cluster[id], cluster.Partitions.Count));
         cluster.Until("all are in sync", () => partition.State.InSync.Length == followers.Length + 1, 30);
     }
 

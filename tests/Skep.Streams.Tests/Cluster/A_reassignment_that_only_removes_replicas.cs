@@ -15,7 +15,7 @@ public sealed class A_reassignment_that_only_removes_replicas
         ModelPartition partition = Reported(cluster);
         StopInTurn(cluster, 1, 2, 3);
 
-        Assert.Contains(LacksRecords, Reassign(cluster, 3), StringComparison.Ordinal);
+        Assert.Contains(LacksRecords, Reassign(cluster, partition, 3), StringComparison.Ordinal);
         Assert.Equal([1, 2, 3], partition.State.Replicas);
     });
 
@@ -28,11 +28,12 @@ public sealed class A_reassignment_that_only_removes_replicas
             ReplaceLeadingManager(cluster);
             cluster.Scheduler.Run(5);
 
-            Assert.Equal("none of the remaining brokers responds: start broker 3, or add one that does", Reassign(cluster, 3));
+            Assert.Equal(
+                "none of the remaining brokers responds: start one of them, or add one that does", Reassign(cluster, partition, 3));
 
             cluster[3].Start();
             cluster.Until("it is back", () => cluster.Managers.Metadata.IsAlive(3));
-            Assert.Contains(LacksRecords, Reassign(cluster, 3), StringComparison.Ordinal);
+            Assert.Contains(LacksRecords, Reassign(cluster, partition, 3), StringComparison.Ordinal);
             Assert.Equal([1, 2, 3], partition.State.Replicas);
         });
 
@@ -44,7 +45,7 @@ public sealed class A_reassignment_that_only_removes_replicas
             cluster[3].Process.Freeze();
             ReplaceLeadingManager(cluster);
 
-            ReassignUntilAManagerResponds(cluster, 3);
+            ReassignUntilAManagerResponds(cluster, partition, 3);
 
             Assert.Equal([1, 2, 3], partition.State.Replicas);
         });
@@ -52,12 +53,12 @@ public sealed class A_reassignment_that_only_removes_replicas
     [Fact]
     public void Waits_for_the_report_to_a_new_leading_manager() => SimulatedCluster.ForSeeds(10, 4, cluster =>
     {
-        Reported(cluster);
+        ModelPartition partition = Reported(cluster);
         cluster[3].Process.Freeze();
         ReplaceLeadingManager(cluster);
         cluster.Scheduler.After(TimeSpan.FromSeconds(1), null, cluster.Heal);
 
-        Assert.Contains(LacksRecords, ReassignUntilAManagerResponds(cluster, 3), StringComparison.Ordinal);
+        Assert.Contains(LacksRecords, ReassignUntilAManagerResponds(cluster, partition, 3), StringComparison.Ordinal);
     });
 
     [Theory]
@@ -65,13 +66,13 @@ public sealed class A_reassignment_that_only_removes_replicas
     [InlineData(0.3)]
     public void Is_refused_right_after_a_restart_of_the_remaining_broker(double seconds) => SimulatedCluster.ForSeeds(5, 4, cluster =>
     {
-        Reported(cluster);
+        ModelPartition partition = Reported(cluster);
         StopInTurn(cluster, 1, 2, 3);
         cluster[3].Start();
         cluster.Until("it is back", () => cluster.Managers.Metadata.IsAlive(3));
         cluster.Scheduler.Run(seconds);
 
-        Assert.Contains(LacksRecords, Reassign(cluster, 3), StringComparison.Ordinal);
+        Assert.Contains(LacksRecords, Reassign(cluster, partition, 3), StringComparison.Ordinal);
     });
 
     [Fact]
@@ -82,7 +83,7 @@ public sealed class A_reassignment_that_only_removes_replicas
         cluster[1].Start();
         cluster.Until("it is back", () => cluster.Managers.Metadata.IsAlive(1));
 
-        Assert.Null(Reassign(cluster, 1));
+        Assert.Null(Reassign(cluster, partition, 1));
 
         cluster.Until("it has moved", () => partition.State.Replicas is [1], 30);
         Assert.Equal(0, LogOf(cluster[1], partition).Start);
@@ -112,16 +113,16 @@ public sealed class A_reassignment_that_only_removes_replicas
         cluster.Until("another manager leads", () => cluster.Managers.Leader != previous);
     }
 
-    private static string? Reassign(SimulatedCluster cluster, params int[] target) =>
-        Assert.Single(Assert.Single(Send(cluster, target)!.Responses).Partitions).ErrorMessage;
+    internal static string? Reassign(SimulatedCluster cluster, ModelPartition partition, params int[] target) =>
+        Assert.Single(Assert.Single(Send(cluster, partition, target)!.Responses).Partitions).ErrorMessage;
 
-    private static string? ReassignUntilAManagerResponds(SimulatedCluster cluster, params int[] target)
+    private static string? ReassignUntilAManagerResponds(SimulatedCluster cluster, ModelPartition partition, params int[] target)
     {
         for (int attempt = 0; attempt < 100; attempt++)
         {
-            if (Send(cluster, target) is { Responses: [{ Partitions: [var partition] }] })
+            if (Send(cluster, partition, target) is { Responses: [{ Partitions: [var result] }] })
             {
-                return partition.ErrorMessage;
+                return result.ErrorMessage;
             }
 
             cluster.Scheduler.Run(0.05);
@@ -130,10 +131,15 @@ public sealed class A_reassignment_that_only_removes_replicas
         throw new TimeoutException("no manager has responded");
     }
 
-    // Through broker 4, which has no replica.
-    private static AlterPartitionReassignmentsResponse? Send(SimulatedCluster cluster, int[] target) =>
-        cluster.ClientOf(4).Ask<AlterPartitionReassignmentsResponse>(1, new AlterPartitionReassignmentsRequest
+    // Through the last broker, which no test stops.
+    private static AlterPartitionReassignmentsResponse? Send(SimulatedCluster cluster, ModelPartition partition, int[] target)
+    {
+        var topic = new ReassignTopic
         {
-            Topics = [new ReassignTopic { Name = "topic1", Partitions = [new ReassignPartition { Index = 0, Replicas = target }] }],
-        });
+            Name = cluster.Managers.Metadata.Topics[partition.Id.Topic].Name,
+            Partitions = [new ReassignPartition { Index = 0, Replicas = target }],
+        };
+        return cluster.ClientOf(cluster.Brokers.Length)
+            .Ask<AlterPartitionReassignmentsResponse>(1, new AlterPartitionReassignmentsRequest { Topics = [topic] });
+    }
 }

@@ -78,6 +78,17 @@ public sealed class Moves_that_clients_ask_for
     }
 
     [Fact]
+    public async Task Are_canceled_although_the_original_replicas_are_down()
+    {
+        await Move([3, 4]);
+        _managers.ChangeInSync(1, 0, 1, 2, 3);
+        _managers.Miss(1);
+        _managers.Miss(2);
+
+        Assert.Equal(0, await Move(null));
+    }
+
+    [Fact]
     public async Task Are_refused_where_they_cannot_be()
     {
         Assert.Equal(KafkaError.InvalidReplicaAssignment, await Move([]));

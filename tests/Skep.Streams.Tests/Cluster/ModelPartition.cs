@@ -95,7 +95,7 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         bool isCurrent = replica.State!.LeaderEpoch == State.LeaderEpoch;
 
         // Retention may delete a segment of skipped offsets, which has no records.
-        bool isSkipped = replica.Start < State.MinNextOffset && !_known.Keys.Any(o => o >= _mayDeleteBefore && o < replica.Start);
+        bool isSkipped = replica.Start <= State.MinNextOffset && !_known.Keys.Any(o => o >= _mayDeleteBefore && o < replica.Start);
         Assert.True(
             Expires || replica.Start <= _mayDeleteBefore || isSkipped, $"{id} starts at {replica.Start}, and nobody deleted so much");
         Assert.True(!isCurrent || replica.Start >= _deletedBefore, $"{id} starts at {replica.Start}: deleted records are back");

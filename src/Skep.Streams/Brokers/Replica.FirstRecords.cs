@@ -136,8 +136,7 @@ internal sealed partial class Replica
             return known;
         }
 
-        bool isNew = state.IsMoving && !state.Before.Contains(replica);
-        return isNew ? Start : _log.EarlierStart?.Start ?? Start;
+        return _log.EarlierStart?.Start ?? Start;
     }
 
     private void LeadWithUncheckedStart()
@@ -230,14 +229,16 @@ internal sealed partial class Replica
     }
 
     // The follower that starts first. A known start wins over an assumed one, and then an in-sync follower, since it can take over.
+    // One that the move has added comes last, because it may have copied nothing yet.
     private EarlierStart? ChooseHolder(PartitionState state)
     {
         EarlierStart? chosen = null;
-        (long Start, bool IsAssumed, bool IsOutOfSync) best = (Start, false, false);
+        (long Start, bool IsAssumed, bool IsOutOfSync, bool IsNew) best = (Start, false, false, false);
         foreach (int replica in state.Replicas)
         {
             long start = EarliestPossibleStart(state, replica);
-            (long, bool, bool) rank = (start, !_knownStarts!.ContainsKey(replica), !state.InSync.Contains(replica));
+            bool isNew = state.IsMoving && !state.Before.Contains(replica);
+            (long, bool, bool, bool) rank = (start, !_knownStarts!.ContainsKey(replica), !state.InSync.Contains(replica), isNew);
             if (rank.CompareTo(best) < 0)
             {
                 (chosen, best) = (new EarlierStart(start, replica), rank);

@@ -79,6 +79,33 @@ public sealed class First_records_on_two_followers
         });
 
     [Fact]
+    public void Are_kept_on_the_lost_target_of_a_move_if_both_followers_lose_their_disks() => SimulatedCluster.ForSeeds(5, 4, cluster =>
+    {
+        ModelPartition partition = Upgraded(cluster, incomplete: [3]);
+        cluster[2].Stop();
+        cluster.Until("it is fenced", () => !partition.State.InSync.Contains(2));
+        partition.Move(1, 4, 2);
+        cluster.Until("the target has copied them", () => partition.State.InSync.Contains(4) && partition.State.InSync.Contains(3));
+        cluster.Scheduler.Run(2);
+
+        cluster[4].Stop();
+        cluster[1].Stop();
+        cluster.Until("broker 3 leads", () => partition.State.Leader == 3);
+        foreach (SimulatedBroker broker in cluster.Brokers[..2])
+        {
+            broker.Disk = new SimulatedDisk();
+            broker.Start();
+        }
+
+        cluster.Managers.Standings[cluster[4].Machine] = BrokerStanding.Lost;
+        cluster.Scheduler.Run(30);
+
+        Assert.Contains(4, partition.State.Replicas);
+        Assert.Equal("broker 4 has them", AwaitReport(cluster, partition.State.Leader).Detail);
+        EndFaultsAndCheck(cluster, partition);
+    });
+
+    [Fact]
     public void Survive_random_restarts_replacements_and_reassignments() => SimulatedCluster.ForSeeds(20, 5, TakeRandomSteps);
 
     [Fact]

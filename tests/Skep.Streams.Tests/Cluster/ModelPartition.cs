@@ -162,6 +162,18 @@ internal sealed class ModelPartition(SimulatedCluster cluster, PartitionId id)
         }
     }
 
+    /// <summary>Notes what the leaders have deleted, since one may fail before its followers or a client learn of it.</summary>
+    public void NoteLeaderStarts()
+    {
+        foreach (SimulatedBroker broker in cluster.Brokers)
+        {
+            if (broker.Broker?.Find(id) is { Leads: true } leader)
+            {
+                _highestLeaderStart = Math.Max(_highestLeaderStart, leader.Start);
+            }
+        }
+    }
+
     public string Describe() => $"topic{id.Topic.ToByteArray()[0]}: leader {State.Leader} in epoch {State.LeaderEpoch}, "
         + $"replicas [{string.Join(',', State.Replicas)}], "
         + $"in sync [{string.Join(',', State.InSync)}], eligible [{string.Join(',', State.Eligible)}], "

@@ -167,6 +167,7 @@ internal sealed class SimulatedCluster
         }
 
         partition.NoteLostRanges();
+        partition.NoteLeaderStarts();
         PartitionState state = partition.State;
         Scheduler.After(TimeSpan.FromMilliseconds(20), null, () => Trace(partition, state));
     }

@@ -138,7 +138,9 @@ internal sealed partial class SkepCluster
                     {
                         return true;
                     }
-                    broken |= !there;
+
+                    // swarmctl repeats a creation once by itself, so a single error can report both the lost leader and the conflict.
+                    broken |= !there || e.Message.Contains("A second attempt failed", StringComparison.Ordinal);
                     throw;
                 }
             },

@@ -3,6 +3,7 @@ using Skep.Streams.Brokers;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.Streams.Storage;
+using static Skep.Streams.Tests.Cluster.IncompleteReplicas;
 using BrokerFault = Skep.V1.BrokerFault;
 using BrokerStanding = Skep.V1.BrokerStanding;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
@@ -13,8 +14,6 @@ namespace Skep.Streams.Tests.Cluster;
 [Slow]
 public sealed class A_leader_without_its_first_records
 {
-    private const int FirstKept = 10;
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -312,7 +311,7 @@ public sealed class A_leader_without_its_first_records
 
             Assert.Equal(
                 "broker 3 lacks the first records of too many partitions to report them all: repair the reported ones first",
-                A_reassignment_that_only_removes_replicas.Reassign(cluster, unlisted, 3));
+                Reassign(cluster, unlisted, 3));
 
             Move(cluster, partitions.First(p => p != unlisted), 1, 2);
             cluster.Until("it is reported", () => ReportedTopics().Contains(unlisted.Id.Topic), 5);
@@ -448,51 +447,6 @@ public sealed class A_leader_without_its_first_records
         }
     }
 
-    internal static ModelPartition Upgraded(SimulatedCluster cluster, int[] incomplete)
-    {
-        ModelPartition partition = cluster.Create([1, 2, 3]);
-        partition.Write(40);
-        cluster.Scheduler.Run(1);
-        UpgradeWithBroker3AsLeader(cluster, partition, incomplete, static log => SetStart(log, FirstKept));
-        return partition;
-    }
-
-    // A log that has started over at its end also lacks the epochs of its earlier records.
-    private static void SetStart(PartitionLog log, long start)
-    {
-        if (start == log.End.Offset)
-        {
-            log.Restart(start);
-        }
-        else
-        {
-            log.Delete(start);
-        }
-    }
-
-    // The broker that stops last stays in sync, and leads when it is back.
-    private static void UpgradeWithBroker3AsLeader(
-        SimulatedCluster cluster, ModelPartition partition, int[] incomplete, Action<PartitionLog> setStart, int[]? followers = null)
-    {
-        foreach (SimulatedBroker broker in cluster.Brokers[..3])
-        {
-            if (incomplete.Contains(broker.Id))
-            {
-                broker.Process.Run(() => setStart(LogOf(broker, partition)));
-            }
-
-            broker.Stop();
-            cluster.Until("it is fenced", () => !cluster.Managers.Metadata.IsAlive(broker.Id));
-        }
-
-        cluster.Network.Heal();
-        A_follower_without_its_first_records.StartUpgraded(cluster[3], cluster.Partitions.Count);
-        cluster.Until("it leads", () => partition.State.Leader == 3);
-        followers ??= [1, 2];
-        Array.ForEach(followers, id => A_follower_without_its_first_records.StartUpgraded(cluster[id], cluster.Partitions.Count));
-        cluster.Until("all are in sync", () => partition.State.InSync.Length == followers.Length + 1, 30);
-    }
-
     private static void ElectPreferred(SimulatedCluster cluster, ModelPartition partition) =>
         cluster.Managers.Propose(new() { Elect = new() { Partition = new() { Topic = Wire.Bytes(partition.Id.Topic) } } });
 
@@ -501,12 +455,4 @@ public sealed class A_leader_without_its_first_records
         partition.Move(target);
         cluster.Until("it has moved", () => !partition.State.IsMoving && partition.State.Replicas.SequenceEqual(target), 30);
     }
-
-    internal static BrokerFault AwaitReport(SimulatedCluster cluster, int broker)
-    {
-        cluster.Until("it is reported", () => cluster.Reports(broker, Kind.MissingFirstRecords), 5);
-        return Assert.Single(cluster[broker].Broker!.Faults.List(), static f => f is { Kind: Kind.MissingFirstRecords, IsResolved: false });
-    }
-
-    internal static PartitionLog LogOf(SimulatedBroker broker, ModelPartition partition) => broker.Broker!.Data.Get(partition.Id);
 }

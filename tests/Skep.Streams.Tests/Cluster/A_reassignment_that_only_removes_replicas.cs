@@ -1,5 +1,4 @@
-using Skep.Kafka;
-using static Skep.Streams.Tests.Cluster.A_leader_without_its_first_records;
+using static Skep.Streams.Tests.Cluster.IncompleteReplicas;
 
 namespace Skep.Streams.Tests.Cluster;
 
@@ -113,14 +112,11 @@ public sealed class A_reassignment_that_only_removes_replicas
         cluster.Until("another manager leads", () => cluster.Managers.Leader != previous);
     }
 
-    internal static string? Reassign(SimulatedCluster cluster, ModelPartition partition, params int[] target) =>
-        Assert.Single(Assert.Single(Send(cluster, partition, target)!.Responses).Partitions).ErrorMessage;
-
     private static string? ReassignUntilAManagerResponds(SimulatedCluster cluster, ModelPartition partition, params int[] target)
     {
         for (int attempt = 0; attempt < 100; attempt++)
         {
-            if (Send(cluster, partition, target) is { Responses: [{ Partitions: [var result] }] })
+            if (SendReassignment(cluster, partition, target) is { Responses: [{ Partitions: [var result] }] })
             {
                 return result.ErrorMessage;
             }
@@ -129,17 +125,5 @@ public sealed class A_reassignment_that_only_removes_replicas
         }
 
         throw new TimeoutException("no manager has responded");
-    }
-
-    // Through the last broker, which no test stops.
-    private static AlterPartitionReassignmentsResponse? Send(SimulatedCluster cluster, ModelPartition partition, int[] target)
-    {
-        var topic = new ReassignTopic
-        {
-            Name = cluster.Managers.Metadata.Topics[partition.Id.Topic].Name,
-            Partitions = [new ReassignPartition { Index = 0, Replicas = target }],
-        };
-        return cluster.ClientOf(cluster.Brokers.Length)
-            .Ask<AlterPartitionReassignmentsResponse>(1, new AlterPartitionReassignmentsRequest { Topics = [topic] });
     }
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Skep.Kafka;
-using static Skep.Streams.Tests.Cluster.A_leader_without_its_first_records;
+using static Skep.Streams.Tests.Cluster.IncompleteReplicas;
 using BrokerStanding = Skep.V1.BrokerStanding;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
 

@@ -70,6 +70,7 @@ internal static class ServerDiscovery
         // Nothing tunnels to the machine of a console, so its loopback would be this machine's.
         bool isFarConsole = ConsoleHandler.IsFor(socket) && !(Uri.TryCreate(socket, UriKind.Absolute, out Uri? url) && url.IsLoopback);
         string reason;
+        bool isFallbackUnexpected = false;
         try
         {
             // Stale addresses are good enough to try.
@@ -87,6 +88,9 @@ internal static class ServerDiscovery
             reason = SshConnection.IsFor(socket)
                 ? throw new UserException(ControlConnection.Unreachable(e, socket)!)
                 : $"cannot be reached: {why}";
+
+            // A worker has no socket at the usual path. With any other, the default port may belong to another cluster.
+            isFallbackUnexpected = socket != GlobalFlags.UsualSocket;
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
@@ -97,14 +101,15 @@ internal static class ServerDiscovery
             reason = timeout.IsCancellationRequested
                 ? "does not respond"
                 : $"returned an error: {(e as RpcException)?.Status.Detail ?? e.Message}";
-            if (!isFarConsole)
-            {
-                ((CommandEnvironment)flags.InvocationConfiguration).Warn($"trying {fallback}, since {socket} {reason}");
-            }
+            isFallbackUnexpected = true;
         }
         if (isFarConsole)
         {
             throw new UserException($"{socket} {reason}: specify the cluster's servers with --server");
+        }
+        if (isFallbackUnexpected)
+        {
+            ((CommandEnvironment)flags.InvocationConfiguration).Warn($"trying {fallback}, since {socket} {reason}");
         }
         return new FoundServers([fallback], via, $" (the default, since {socket} {reason})");
     }

@@ -42,6 +42,25 @@ public sealed class Servers_that_nobody_names
         Assert.EndsWith("does not support discovery)", noCall.Origin, StringComparison.Ordinal);
     }
 
-    private static Task<FoundServers> FindAsync(string socket, Func<ParseResult, string, CancellationToken, Task<FoundServers>> find) =>
-        find(new Command("test") { GlobalFlags.Socket }.Parse(["--socket", socket]), Default, TestContext.Current.CancellationToken);
+    [Fact]
+    public async Task Come_with_a_warning_if_the_socket_that_the_user_named_is_missing()
+    {
+        await using var manager = new FakeManager();
+        using var errors = new StringWriter();
+
+        await FindAsync(manager.Socket, ServerDiscovery.FindBrokersAsync, errors);
+
+        Assert.Equal($"Warning: trying {Default}, since {manager.Socket} cannot be reached: no such file\n", errors.ToString());
+    }
+
+    private static async Task<FoundServers> FindAsync(
+        string socket, Func<ParseResult, string, CancellationToken, Task<FoundServers>> find, TextWriter? errors = null)
+    {
+        FoundServers? found = null;
+        var command = new Command("test") { GlobalFlags.Socket };
+        command.SetAction(async (flags, ct) => found = await find(flags, Default, ct));
+        var environment = new CommandEnvironment { Error = errors ?? TextWriter.Null };
+        await command.Parse(["--socket", socket]).InvokeAsync(environment, TestContext.Current.CancellationToken);
+        return found!;
+    }
 }

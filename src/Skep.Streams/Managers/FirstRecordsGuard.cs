@@ -27,10 +27,9 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
         }
 
         bool cancels = StateOf(now, partition)?.Before.SequenceEqual(target) == true;
-        if (!cancels && OnlyRemoves(now, partition, target) && !target.Any(now.IsAlive))
+        if (!cancels && OnlyRemoves(now, partition, target) && WhyNoneCanReport(now, partition, target) is { } reason)
         {
-            return new Outcome(
-                KafkaError.InvalidReplicaAssignment, "none of the remaining brokers responds: start one of them, or add one that does");
+            return new Outcome(KafkaError.InvalidReplicaAssignment, reason);
         }
 
         if (BrokerWithUnlistedFaults(now, partition, target) is { } overloaded)
@@ -80,6 +79,22 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
             state.IsMoving ? [.. state.Before.Union(state.InSync).Union(state.Eligible).Union(state.Suspect)] : state.Replicas;
         int remaining = present.Count(target.Contains);
         return remaining == target.Length && remaining < present.Length;
+    }
+
+    private static string? WhyNoneCanReport(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
+    {
+        int[] alive = [.. target.Where(now.IsAlive)];
+        if (alive.Length == 0)
+        {
+            return "none of the remaining brokers responds: start one of them, or add one that does";
+        }
+
+        // A leader of 0.3.0 needs no report: its followers have deleted all records before its start.
+        bool keepsLeader = alive.Contains(StateOf(now, partition)!.Leader);
+        return keepsLeader || alive.Any(broker => now.Brokers[broker].Start.Level >= StreamsLevel.Fourth)
+            ? null
+            : $"broker {alive[0]} runs a release before Skep 0.4, and cannot report whether its log is complete: "
+                + "upgrade it first, or keep the partition's leader";
     }
 
     private static bool IsOf(BrokerFault fault, PartitionId partition) =>

@@ -9,6 +9,9 @@ using Skep.V1;
 
 namespace Skep.Streams.Managers;
 
+/// <summary>Returns the refusal of a reassignment that may lose a log's first records; null for any other.</summary>
+internal delegate Task<Outcome?> FirstRecordsCheck(PartitionId partition, ImmutableArray<int> target);
+
 /// <summary>Handles Kafka's reassignment and election requests on the leading manager.</summary>
 /// <param name="capacityOf">Returns a broker's disk capacity; null if it is not known.</param>
 internal sealed class MoveCalls(
@@ -21,8 +24,8 @@ internal sealed class MoveCalls(
     /// <summary>Returns the unassigned brokers that have later records of a partition than its replicas.</summary>
     public Func<StreamsMetadata, Topic, int, int[]> LeftOut { get; init; } = static (_, _, _) => [];
 
-    /// <summary>Returns the refusal of a reassignment that may lose a log's first records; null for any other.</summary>
-    public required Func<PartitionId, ImmutableArray<int>, Task<Outcome?>> CheckFirstRecords { get; init; }
+    /// <summary>Returns the check for one request. Its timeout starts now.</summary>
+    public required Func<FirstRecordsCheck> StartFirstRecordsCheck { get; init; }
 
     /// <summary>Returns the problems of brokers and partitions.</summary>
     public Func<StreamsFindings>? Findings { get; init; }
@@ -106,6 +109,8 @@ internal sealed class MoveCalls(
 
     private async Task<AlterPartitionReassignmentsResponse> MoveAsync(AlterPartitionReassignmentsRequest request)
     {
+        // All partitions share one wait for the brokers' reports, so that the response comes before the client gives up.
+        FirstRecordsCheck check = StartFirstRecordsCheck();
         var results = new List<ReassignedTopic>();
         foreach (ReassignTopic topic in request.Topics)
         {
@@ -114,7 +119,7 @@ internal sealed class MoveCalls(
                 Name = topic.Name,
                 Partitions = await Task.WhenAll(topic.Partitions.Select(async p =>
                 {
-                    Outcome outcome = await MoveAsync(topic.Name, p, request.AllowReplicationFactorChange);
+                    Outcome outcome = await MoveAsync(topic.Name, p, request.AllowReplicationFactorChange, check);
                     return new ReassignedPartition { Index = p.Index, ErrorCode = outcome.Error, ErrorMessage = outcome.Message };
                 })),
             });
@@ -127,7 +132,7 @@ internal sealed class MoveCalls(
         };
     }
 
-    private async Task<Outcome> MoveAsync(string topic, ReassignPartition requested, bool mayChangeCount)
+    private async Task<Outcome> MoveAsync(string topic, ReassignPartition requested, bool mayChangeCount, FirstRecordsCheck check)
     {
         PartitionState? state = metadata().Find(topic)?.Partitions.ElementAtOrDefault(requested.Index);
         if (requested.Replicas is { Length: 0 })
@@ -145,7 +150,7 @@ internal sealed class MoveCalls(
         // A request without replicas cancels the move in progress.
         var partition = new PartitionId(metadata().Find(topic)?.Id ?? Guid.Empty, requested.Index);
         ImmutableArray<int> target = requested.Replicas is null ? state?.Before ?? [] : [.. requested.Replicas];
-        if (await CheckFirstRecords(partition, target) is { } refusal)
+        if (await check(partition, target) is { } refusal)
         {
             return refusal;
         }

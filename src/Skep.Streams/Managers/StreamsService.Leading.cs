@@ -140,11 +140,16 @@ public sealed partial class StreamsService
     }
 
     // The brokers report as soon as they have started, or have connected to a new leader. The wait also covers their periodic report.
-    private async Task<Outcome?> CheckFirstRecordsAsync(PartitionId partition, ImmutableArray<int> target)
+    private FirstRecordsCheck StartFirstRecordsCheck()
+    {
+        TimeSpan deadline = Now + (2 * BrokerWatch.MaxSilence);
+        return (partition, target) => CheckFirstRecordsAsync(partition, target, deadline);
+    }
+
+    private async Task<Outcome?> CheckFirstRecordsAsync(PartitionId partition, ImmutableArray<int> target, TimeSpan deadline)
     {
         var guard = new FirstRecordsGuard(Reports);
-        TimeSpan end = Now + (2 * BrokerWatch.MaxSilence);
-        while (Now < end && guard.AwaitedBroker(Metadata, partition, target) is not null)
+        while (Now < deadline && guard.AwaitedBroker(Metadata, partition, target) is not null)
         {
             await Task.Delay(Period, _time);
         }

@@ -74,7 +74,7 @@ public sealed partial class StreamsService : StreamsManagers.StreamsManagersBase
         {
             ElectLongest = ElectLongestAsync,
             LeftOut = Reports.LeftOut,
-            CheckFirstRecords = CheckFirstRecordsAsync,
+            StartFirstRecordsCheck = StartFirstRecordsCheck,
             Findings = Findings,
         };
         _ticker = time.CreateTimer(static me => ((StreamsService)me!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

@@ -15,6 +15,7 @@ public sealed class Moves_that_clients_ask_for
     private readonly ManagersAtWork _managers = new();
     private readonly BrokerReports _reports = new();
     private readonly MoveCalls _calls;
+    private int _startedChecks;
 
     public Moves_that_clients_ask_for()
     {
@@ -24,8 +25,11 @@ public sealed class Moves_that_clients_ask_for
             () => _managers.State, (command, _) => Task.FromResult(_managers.Do(command)), static _ => new DiskCapacity(100, 40),
             new AccessGuard(() => _managers.State.Access, TimeProvider.System, NullLogger.Instance))
         {
-            CheckFirstRecords = (partition, target) =>
-                Task.FromResult(new FirstRecordsGuard(_reports).Refusal(_managers.State, partition, target)),
+            StartFirstRecordsCheck = () =>
+            {
+                _startedChecks++;
+                return (partition, target) => Task.FromResult(new FirstRecordsGuard(_reports).Refusal(_managers.State, partition, target));
+            },
         };
     }
 
@@ -78,6 +82,18 @@ public sealed class Moves_that_clients_ask_for
     }
 
     [Fact]
+    public async Task Remove_the_leader_only_after_a_remaining_broker_was_upgraded()
+    {
+        RestartBroker2(StreamsLevel.Third);
+        Assert.Equal(KafkaError.InvalidReplicaAssignment, await Move([2]));
+        Assert.Equal([1, 2], _managers.Partition(1).Replicas);
+
+        RestartBroker2(StreamsLevel.Fourth);
+
+        Assert.Equal(0, await Move([2]));
+    }
+
+    [Fact]
     public async Task Are_canceled_although_the_original_replicas_are_down()
     {
         await Move([3, 4]);
@@ -86,6 +102,20 @@ public sealed class Moves_that_clients_ask_for
         _managers.Miss(2);
 
         Assert.Equal(0, await Move(null));
+    }
+
+    [Fact]
+    public async Task Share_one_wait_for_reports_if_they_are_in_one_request()
+    {
+        _managers.Create("b", 2, [1, 2]);
+        ReassignTopic Shrunk(string name) => new() { Name = name, Partitions = [new ReassignPartition { Index = 0, Replicas = [1] }] };
+        var request = new AlterPartitionReassignmentsRequest { AllowReplicationFactorChange = true, Topics = [Shrunk("a"), Shrunk("b")] };
+
+        AlterPartitionReassignmentsResponse response =
+            await RequestFetch<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(45, 1, request);
+
+        Assert.Equal([KafkaError.RequestTimedOut, KafkaError.RequestTimedOut], response.Responses.Select(t => t.Partitions[0].ErrorCode));
+        Assert.Equal(1, _startedChecks);
     }
 
     [Fact]
@@ -112,6 +142,16 @@ public sealed class Moves_that_clients_ask_for
         Assert.Equal((0, 0), Assert.Single(Assert.Single(answer.ReplicaElectionResults).PartitionResult) is var p
             ? (p.PartitionId, p.ErrorCode) : default);
         Assert.Equal(1, _managers.Partition(1).Leader);
+    }
+
+    private void RestartBroker2(int level)
+    {
+        _managers.Miss(2);
+        var start = new BrokerStart { Folder = Wire.Bytes(ManagersAtWork.Id(2)), FolderEpoch = _managers.EpochOf(2), Level = level };
+        _managers.Do(new StreamsCommand { StartBroker = new StartBroker { NodeId = "node 2", Start = start } });
+        _managers.Serve(2);
+        _managers.ChangeInSync(1, 0, 1, 2);
+        Report(2);
     }
 
     private void Report(int broker, params BrokerFault[] faults) =>

@@ -29,6 +29,9 @@ internal sealed partial class PartitionLog
 
     public IEnumerable<string> AbortedFileNames => Transactions.Aborted.Files.Select(f => AbortedFiles.NameOf(Id, f));
 
+    // The base offset of the first segment, or of the next one if there is none.
+    private long FirstSegment => _segments is [var oldest, ..] ? oldest.BaseOffset : End.Segment;
+
     /// <summary>From here on changes are written to the journal.</summary>
     public void Begin(Journal journal) => _journal = journal;
 
@@ -217,14 +220,11 @@ internal sealed partial class PartitionLog
     private bool IsDeleted(LogPlace place) => place != NotBeforeFirstSegment(place)
         || (place.Offset < Start && !_segments.Exists(s => s.BaseOffset == place.Segment));
 
-    private bool IsMissingBeforeFirstSegment(long offset) => offset > Start && _segments is [var first, ..] && offset < first.BaseOffset;
+    private bool IsMissingBeforeFirstSegment(long offset) => offset > Start && offset < FirstSegment;
 
     // The partition list may be newer than an entry, and lack its segment. Later entries then write the first listed segment again.
-    private LogPlace NotBeforeFirstSegment(LogPlace place)
-    {
-        long first = _segments is [var oldest, ..] ? oldest.BaseOffset : End.Segment;
-        return place.Segment < first ? new LogPlace(first, first, 0) : place;
-    }
+    private LogPlace NotBeforeFirstSegment(LogPlace place) =>
+        place.Segment < FirstSegment ? new LogPlace(FirstSegment, FirstSegment, 0) : place;
 
     private void ForgetReplayed(LogPlace end)
     {

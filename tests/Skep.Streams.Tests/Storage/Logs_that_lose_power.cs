@@ -32,6 +32,9 @@ public sealed class Logs_that_lose_power
     public void Replay_a_truncation_within_records_that_are_missing_at_the_start(int seed) =>
         Run(LogWorkload.Dense with { DeletesUnsynced = false }, seed);
 
+    [Fact]
+    public void Replay_a_truncation_of_a_log_whose_records_are_all_missing() => Run(LogWorkload.Dense, 99484593);
+
     private static void RunSeeds(LogWorkload workload)
     {
         foreach (int seed in Seeds.Take(Seeds.For(150, 150, 3_000)))

@@ -21,6 +21,9 @@ internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, 
     /// <summary>The most replicas without their first records that a broker reports at a time.</summary>
     public const int MaxMissingFirstRecords = 500;
 
+    /// <summary>The most leaders' replicas without them that it reports at a time. One report protects all of its replicas.</summary>
+    public const int MaxLeaderLacksFirstRecords = 100;
+
     private const int MaxFaults = 1_000;
     private static readonly TimeSpan KeepResolved = TimeSpan.FromHours(1);
 
@@ -127,7 +130,8 @@ internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, 
             if (_faults.Count >= MaxFaults && !_faults.ContainsKey(key))
             {
                 // Resolved faults go first. Those of the whole broker go last, with those that the managers check reassignments against.
-                static bool IsEssential(FaultKey key) => key.Partition is null || key.Kind == Kind.MissingFirstRecords;
+                static bool IsEssential(FaultKey key) =>
+                    key.Partition is null || key.Kind is Kind.MissingFirstRecords or Kind.LeaderLacksFirstRecords;
                 _faults.Remove(_faults.MinBy(static f => (f.Value.Resolved is null, IsEssential(f.Key), f.Value.Since)).Key);
             }
 
@@ -152,6 +156,7 @@ internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, 
             Kind.UnavailableRecords => $"{offsets} are unavailable",
             Kind.LostRecords => $"{offsets} are lost",
             Kind.MissingFirstRecords => $"{offsets} are missing at the start of this replica",
+            Kind.LeaderLacksFirstRecords => $"{offsets} are missing at the leader, broker {key.Peer}",
             Kind.CompactionFailed => $"This broker cannot compact {partition}",
             Kind.UnreachableLeader => $"This broker cannot replicate from broker {key.Peer}",
             Kind.MirrorStalled => $"This broker cannot copy {partition} from the mirror's source",

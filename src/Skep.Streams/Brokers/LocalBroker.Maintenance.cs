@@ -25,6 +25,7 @@ internal sealed partial class LocalBroker
     private readonly Lock _firstRecordsGate = new();
     private HashSet<FaultKey> _refusals = [];
     private HashSet<FaultKey> _missingFirstRecords = [];
+    private HashSet<FaultKey> _leaderLacksFirstRecords = [];
     private volatile bool _isReportDue;
     private (int Version, TimeSpan Time) _reported;
     private TimeSpan _lastRetention;
@@ -287,6 +288,7 @@ internal sealed partial class LocalBroker
         lock (_firstRecordsGate)
         {
             UpdateFaultsOfFirstRecords();
+            UpdateFaultsOfLeaders();
         }
     }
 
@@ -326,6 +328,31 @@ internal sealed partial class LocalBroker
         }
 
         _missingFirstRecords = faults;
+    }
+
+    private void UpdateFaultsOfLeaders()
+    {
+        var faults = new HashSet<FaultKey>();
+        foreach ((_, Replica replica) in _replicas)
+        {
+            if (faults.Count < BrokerFaults.MaxLeaderLacksFirstRecords && replica.RecordsThatLeaderLacks is var (from, to, leader))
+            {
+                faults.Add(new FaultKey(Kind.LeaderLacksFirstRecords, replica.Id, from, to, leader));
+            }
+        }
+
+        foreach (FaultKey found in faults.Except(_leaderLacksFirstRecords))
+        {
+            Faults.Raise(found, "this replica keeps them");
+        }
+
+        foreach (FaultKey over in _leaderLacksFirstRecords.Except(faults))
+        {
+            // After an election the fault may persist in another form, so it does not count as resolved.
+            Faults.Resolve(over, Find(over.Partition!.Value)?.Start >= over.To ? "it has deleted them since" : null);
+        }
+
+        _leaderLacksFirstRecords = faults;
     }
 
     // The managers send replicas where there is space, and show the sizes of topics. The largest partitions matter most for both.

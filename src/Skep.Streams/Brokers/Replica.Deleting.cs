@@ -88,11 +88,20 @@ internal sealed partial class Replica
 
     private void DeleteExpired(long nowMs)
     {
-        if (_leader is not null && Settings.Deletes)
+        if (_leader is not null)
         {
-            long? oldest = Settings.Retention is { } age && age < TimeSpan.MaxValue ? nowMs - (long)age.TotalMilliseconds : null;
-            DeleteBefore(_log.FindExpired(oldest, Settings.RetentionBytes, HighWatermark));
+            DeleteBefore(FindExpired(nowMs, HighWatermark));
         }
+        else
+        {
+            DeleteExpiredBeforeLeaderStart();
+        }
+    }
+
+    private long FindExpired(long nowMs, long limit)
+    {
+        long? oldest = Settings.Retention is { } age && age < TimeSpan.MaxValue ? nowMs - (long)age.TotalMilliseconds : null;
+        return Settings.Deletes ? _log.FindExpired(oldest, Settings.RetentionBytes, limit) : Start;
     }
 
     private void DeleteBefore(long offset)

@@ -78,7 +78,7 @@ internal sealed partial class Replica
         {
             return _log.IsBusy || _follower is null ? null : _follower.Next(End, IsUnfit ? -1 : _log.Synced.Offset) with
             {
-                LogStart = _log.SyncedStart,
+                LogStart = StartToSend,
                 HighWatermark = _isMatched ? HighWatermark : -1,
                 WantsVerification = _wantsVerification,
                 IsFull = IsOutOfSpace,
@@ -90,11 +90,11 @@ internal sealed partial class Replica
 
     /// <summary>Handles a leader's response.</summary>
     /// <returns>The delay before the next fetch, unless this replica triggers it itself.</returns>
-    public TimeSpan? Take(in LeaderResponse leader, ReadOnlySpan<byte> records)
+    public TimeSpan? Take(in LeaderResponse received, ReadOnlySpan<byte> records)
     {
         lock (_log.Gate)
         {
-            ReplicaResponse response = leader.Response;
+            ReplicaResponse response = received.Response;
             if (_follower is not { } follower || _log.IsBusy || !follower.IsFor(response, End))
             {
                 return null;
@@ -107,6 +107,7 @@ internal sealed partial class Replica
                 return OtherEpochPause;
             }
 
+            LeaderResponse leader = WithStartCheck(received, follower);
             if (leader.LogStart > End)
             {
                 // The leader has deleted the records that this replica needs next.
@@ -119,7 +120,9 @@ internal sealed partial class Replica
                 // A leader without a common epoch knows nothing of the records before its start.
                 long firstComparable = leader.IsStartUnchecked == true && response.Epoch == EpochHistory.None ? leader.LogStart : 0;
                 _log.Truncate(Math.Max(firstComparable, follower.TruncationOffset(response, End)));
-                return null;
+
+                // If there was nothing to truncate, no sync triggers the next fetch.
+                return follower.EndWithoutEpoch == End && !_log.IsBusy ? TimeSpan.Zero : null;
             }
 
             bool lacksFirstRecords = MayCopyAgain && Start > leader.LogStart;
@@ -135,6 +138,8 @@ internal sealed partial class Replica
             FollowStart(leader);
             TimeSpan? pause = !records.IsEmpty ? Store(leader, records) : leader.HasMore && IsOutOfSpace ? RefusalPause : null;
             _log.Commit(response.HighWatermark);
+            _hasCaughtUp |= !leader.HasMore;
+            DeleteExpiredBeforeLeaderStart();
             NotePurging(leader.PurgeableBefore, leader.PurgedBefore);
             IsCopying = pause is null && leader.HasMore && State is { IsMoving: true } state && !state.InSync.Contains(_self!.Id)
                 && !state.Before.Contains(_self.Id);

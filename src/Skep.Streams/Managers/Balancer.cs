@@ -18,15 +18,18 @@ internal sealed partial class Balancer
     private readonly StreamsMetadata _now;
     private readonly IReadOnlyDictionary<int, BrokerView> _views;
     private readonly Func<PartitionId, long> _sizeOf;
+    private readonly Func<PartitionState, int, bool> _mustKeep;
     private readonly List<Place> _places = [];
     private readonly Dictionary<int, int> _replicaCounts;
     private readonly Dictionary<int, int> _busy;
     private readonly Dictionary<int, long> _coming;
     private readonly List<StreamsCommand> _commands = [];
 
-    private Balancer(StreamsMetadata now, IReadOnlyDictionary<int, BrokerView> views, Func<PartitionId, long> sizeOf)
+    private Balancer(
+        StreamsMetadata now, IReadOnlyDictionary<int, BrokerView> views, Func<PartitionId, long> sizeOf,
+        Func<PartitionState, int, bool> mustKeep)
     {
-        (_now, _views, _sizeOf) = (now, views, sizeOf);
+        (_now, _views, _sizeOf, _mustKeep) = (now, views, sizeOf, mustKeep);
         _replicaCounts = now.Brokers.Keys.ToDictionary(static b => b, static _ => 0);
         _busy = new Dictionary<int, int>(_replicaCounts);
         _coming = now.Brokers.Keys.ToDictionary(static b => b, static _ => 0L);
@@ -55,11 +58,12 @@ internal sealed partial class Balancer
     /// <param name="views">The observed state of each broker.</param>
     /// <param name="sizeOf">The bytes of a partition, as far as they matter.</param>
     /// <param name="losesRecords">Whether a partition would lose records if its move in progress ended with these replicas.</param>
+    /// <param name="mustKeep">Whether a partition would lose records if a new move replaced this broker.</param>
     public static IReadOnlyList<StreamsCommand> Next(
         StreamsMetadata now, IReadOnlyDictionary<int, BrokerView> views, Func<PartitionId, long> sizeOf,
-        Func<PartitionId, ImmutableArray<int>, bool>? losesRecords = null)
+        Func<PartitionId, ImmutableArray<int>, bool>? losesRecords = null, Func<PartitionState, int, bool>? mustKeep = null)
     {
-        var balancer = new Balancer(now, views, sizeOf);
+        var balancer = new Balancer(now, views, sizeOf, mustKeep ?? (static (_, _) => false));
         balancer.Redirect(losesRecords ?? (static (_, _) => false));
         balancer.Replace();
         balancer.SpreadOverRacks();
@@ -103,7 +107,7 @@ internal sealed partial class Balancer
         foreach (Place place in _places.Where(static p => !p.State.IsMoving && p.State.Leader != PartitionState.NoLeader))
         {
             ImmutableArray<int> goal = place.Goal;
-            foreach (int old in place.Goal.Where(b => StandingOf(b) != BrokerStanding.Active))
+            foreach (int old in place.Goal.Where(b => StandingOf(b) != BrokerStanding.Active && !_mustKeep(place.State, b)))
             {
                 if (_busy.GetValueOrDefault(place.State.Leader) < MaxConcurrent && _busy.Values.Any(static b => b < MaxConcurrent)
                     && Choose(place.Id, goal, old) is { } other && IsFree(place, other))
@@ -120,7 +124,7 @@ internal sealed partial class Balancer
         foreach (Place place in _places.Where(IsIdle))
         {
             string[] racks = [.. place.Goal.Select(RackOf)];
-            int[] doubled = [.. place.Goal.Where(b => racks.Count(r => r == RackOf(b)) > 1)];
+            int[] doubled = [.. place.Goal.Where(b => racks.Count(r => r == RackOf(b)) > 1 && !_mustKeep(place.State, b))];
             if (doubled.Length > 0 && !_now.Brokers.Values.All(b => racks.Contains(b.Start.Rack)))
             {
                 int old = doubled.MaxBy(b => _replicaCounts[b]);
@@ -152,7 +156,7 @@ internal sealed partial class Balancer
                 Place? found = null;
                 foreach (Place place in _places.Where(p => p.Goal.Contains(from) && !p.Goal.Contains(to) && IsIdle(p)))
                 {
-                    if (IsFree(place, to) && KeepsRacks(place.Goal, from, to) && HasCapacity(to, place.Id))
+                    if (IsFree(place, to) && KeepsRacks(place.Goal, from, to) && HasCapacity(to, place.Id) && !_mustKeep(place.State, from))
                     {
                         found = place;
                         if (place.Goal[0] != from && place.State.Leader != from)

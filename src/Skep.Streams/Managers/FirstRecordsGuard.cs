@@ -5,6 +5,7 @@ using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.Streams.Storage;
 using Skep.V1;
+using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Streams.Managers;
 
@@ -24,6 +25,13 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
                 KafkaError.InvalidReplicaAssignment,
                 $"broker {fault.Peer} has offsets {fault.FirstOffset} to {fault.LastOffset}, which broker {broker} lacks: "
                     + $"keep broker {fault.Peer}, and remove broker {broker} first");
+        }
+
+        if (DroppedHolder(now, partition, target) is { } holder)
+        {
+            return new Outcome(
+                KafkaError.InvalidReplicaAssignment,
+                $"broker {holder} has first records that a leader of Skep 0.3.0 lacks: keep it, or upgrade that leader first");
         }
 
         bool cancels = StateOf(now, partition)?.Before.SequenceEqual(target) == true;
@@ -53,6 +61,11 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
     /// <summary>Whether the records may be lost if the move in progress got this target.</summary>
     public bool WouldLoseRecords(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
     {
+        if (DroppedHolder(now, partition, target) is not null)
+        {
+            return true;
+        }
+
         if (FindFault(now, partition, target) is not var (_, fault))
         {
             return AwaitedBroker(now, partition, target) is not null || BrokerWithUnlistedFaults(now, partition, target) is not null;
@@ -63,6 +76,18 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
         bool awaitsNewReplica = target.Any(broker => !state.Before.Contains(broker) && !state.InSync.Contains(broker));
         return !awaitsNewReplica || !state.Before.Contains(fault.Peer);
     }
+
+    /// <summary>Whether a replica must stay, because it may have records that its leader of 0.3.0 would not copy to a new one.</summary>
+    /// <remarks>A broker lists only some of those partitions, so any report counts.</remarks>
+    public bool MustKeep(StreamsMetadata now, PartitionState state, int broker) =>
+        now.Brokers.GetValueOrDefault(state.Leader)?.Start.Level < StreamsLevel.Fourth
+        && now.Brokers.GetValueOrDefault(broker) is { Standing: not BrokerStanding.Removed }
+        && reports.FaultsOf(broker)?.Any(static f => f is { Kind: Kind.LeaderLacksFirstRecords, IsResolved: false }) == true;
+
+    private int? DroppedHolder(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target) =>
+        !target.IsEmpty && StateOf(now, partition) is { } state
+            ? state.Replicas.Except(target).Where(broker => MustKeep(now, state, broker)).Cast<int?>().FirstOrDefault()
+            : null;
 
     private static PartitionState? StateOf(StreamsMetadata now, PartitionId partition) =>
         now.Find(partition.Topic)?.Partitions.ElementAtOrDefault(partition.Index);
@@ -89,19 +114,19 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
             return "none of the remaining brokers responds: start one of them, or add one that does";
         }
 
-        // A leader of 0.3.0 needs no report: its followers have deleted all records before its start.
+        // A leader of 0.3.0 needs no report: a follower that has more reports that itself.
         bool keepsLeader = alive.Contains(StateOf(now, partition)!.Leader);
         return keepsLeader || alive.Any(broker => now.Brokers[broker].Start.Level >= StreamsLevel.Fourth)
             ? null
             : $"broker {alive[0]} runs a release before Skep 0.4, and cannot report whether its log is complete: "
-                + "upgrade it first, or keep the partition's leader";
+                + "upgrade it first, or list the partition's leader first";
     }
 
     private static bool IsOf(BrokerFault fault, PartitionId partition) =>
         fault.Partition.Index == partition.Index && Wire.Id(fault.Partition.Topic) == partition.Topic;
 
     private IEnumerable<BrokerFault> FaultsOf(int broker) =>
-        reports.FaultsOf(broker)?.Where(static f => f is { Kind: BrokerFault.Types.Kind.MissingFirstRecords, IsResolved: false }) ?? [];
+        reports.FaultsOf(broker)?.Where(static f => f is { Kind: Kind.MissingFirstRecords, IsResolved: false }) ?? [];
 
     // A full list says nothing about the partitions that are not in it.
     private int? BrokerWithUnlistedFaults(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)

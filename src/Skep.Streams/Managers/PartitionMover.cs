@@ -98,7 +98,8 @@ internal sealed partial class PartitionMover(
                     standings.IsSteady(b, now) && !unreachable.Contains(b), standings.IsGone(b, now), CapacityOf(b)));
                 Dictionary<PartitionId, long> sizes = Sizes();
                 commands.AddRange(Balancer.Next(
-                    metadata, views, p => sizes.GetValueOrDefault(p), (p, target) => _firstRecords.WouldLoseRecords(metadata, p, target)));
+                    metadata, views, p => sizes.GetValueOrDefault(p), (p, target) => _firstRecords.WouldLoseRecords(metadata, p, target),
+                    (state, broker) => _firstRecords.MustKeep(metadata, state, broker)));
                 _isBalanced = commands.Count == 0;
             }
 

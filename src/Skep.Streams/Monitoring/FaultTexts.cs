@@ -61,6 +61,10 @@ internal static class FaultTexts
                 $"{offsets} are missing at the start of its replica",
                 "Consumers cannot read them while it leads, and they may get lost. To keep them, run swarmctl streams reassign twice, with "
                 + "the broker that has them first in --to: without this broker, then with it. If you deleted them, repeat the deletion."),
+            Kind.LeaderLacksFirstRecords => (
+                $"{offsets} are missing at the leader, broker {fault.Peer}",
+                $"Consumers cannot read them. Upgrade broker {fault.Peer}, and keep this broker's node until then. "
+                + "If you deleted them, repeat the deletion afterwards."),
             Kind.CompactionFailed => (
                 $"it cannot compact {partition}", "The replica keeps its records and grows until compaction works; the broker retries."),
             Kind.MirrorStalled => (

@@ -98,8 +98,9 @@ internal sealed class StreamsFindings(
     private bool Has(int broker, Kind kind) => faultsOf?.Invoke(broker)?.Any(f => f.Kind == kind && !f.IsResolved) == true;
 
     // The last report of a broker that is down may be about a replica that it has since lost.
-    private bool IsHolderOfFirstRecords(int broker) => metadata.Brokers.Keys.Any(reporter => (faultsOf?.Invoke(reporter) ?? []).Any(
-        f => f is { Kind: Kind.MissingFirstRecords, IsResolved: false } && f.Peer == broker && HasReplica(reporter, f.Partition)));
+    private bool IsHolderOfFirstRecords(int broker) =>
+        Has(broker, Kind.LeaderLacksFirstRecords) || metadata.Brokers.Keys.Any(reporter => (faultsOf?.Invoke(reporter) ?? []).Any(
+            f => f is { Kind: Kind.MissingFirstRecords, IsResolved: false } && f.Peer == broker && HasReplica(reporter, f.Partition)));
 
     private bool HasReplica(int broker, PartitionKey partition) =>
         metadata.Find(Wire.Id(partition.Topic))?.Partitions.ElementAtOrDefault(partition.Index)?.Replicas.Contains(broker) == true;

@@ -446,13 +446,4 @@ public sealed class A_leader_without_its_first_records
             broker.Start();
         }
     }
-
-    private static void ElectPreferred(SimulatedCluster cluster, ModelPartition partition) =>
-        cluster.Managers.Propose(new() { Elect = new() { Partition = new() { Topic = Wire.Bytes(partition.Id.Topic) } } });
-
-    private static void Move(SimulatedCluster cluster, ModelPartition partition, params int[] target)
-    {
-        partition.Move(target);
-        cluster.Until("it has moved", () => !partition.State.IsMoving && partition.State.Replicas.SequenceEqual(target), 30);
-    }
 }

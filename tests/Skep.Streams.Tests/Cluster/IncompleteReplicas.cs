@@ -1,4 +1,5 @@
 using Skep.Kafka;
+using Skep.Streams.Metadata;
 using Skep.Streams.Storage;
 using BrokerFault = Skep.V1.BrokerFault;
 using Kind = Skep.V1.BrokerFault.Types.Kind;
@@ -76,5 +77,14 @@ internal static class IncompleteReplicas
         };
         return cluster.ClientOf(cluster.Brokers.Length)
             .Ask<AlterPartitionReassignmentsResponse>(1, new AlterPartitionReassignmentsRequest { Topics = [topic] });
+    }
+
+    public static void ElectPreferred(SimulatedCluster cluster, ModelPartition partition) =>
+        cluster.Managers.Propose(new() { Elect = new() { Partition = new() { Topic = Wire.Bytes(partition.Id.Topic) } } });
+
+    public static void Move(SimulatedCluster cluster, ModelPartition partition, params int[] target)
+    {
+        partition.Move(target);
+        cluster.Until("it has moved", () => !partition.State.IsMoving && partition.State.Replicas.SequenceEqual(target), 30);
     }
 }

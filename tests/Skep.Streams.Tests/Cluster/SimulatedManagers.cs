@@ -50,6 +50,9 @@ internal sealed class SimulatedManagers
     /// <summary>Whether a start message counts as confirmed without asking the broker.</summary>
     public bool SkipsStartConfirmation { get; set; }
 
+    /// <summary>The machines whose brokers register as Skep 0.3.0, so that their followers use that release's protocol.</summary>
+    public HashSet<string> OfPreviousRelease { get; } = [];
+
     /// <summary>How many commands in the log propose in-sync replicas.</summary>
     public int InSyncCommands => _log.Count(static command => StreamsCommand.Parser.ParseFrom(command).InSync is not null);
 
@@ -185,7 +188,8 @@ internal sealed class SimulatedManagers
             try
             {
                 var responses = new Messages<ManagersMessage>(end) { SkipsStartConfirmation = group.SkipsStartConfirmation };
-                await manager.Service.Serve(new Messages<BrokerMessage>(end), responses, new Call(broker.Machine, ended));
+                var requests = new Messages<BrokerMessage>(end) { IsOfPreviousRelease = group.OfPreviousRelease.Contains(broker.Machine) };
+                await manager.Service.Serve(requests, responses, new Call(broker.Machine, ended));
             }
             catch (RpcException)
             {
@@ -206,9 +210,16 @@ internal sealed class SimulatedManagers
 
         public bool SkipsStartConfirmation { get; init; }
 
+        public bool IsOfPreviousRelease { get; init; }
+
         public async Task<bool> MoveNext(CancellationToken cancellationToken)
         {
             IMessage? message = await end.ReceiveAsync(cancellationToken);
+            if (IsOfPreviousRelease && message is BrokerMessage { Start: { } start })
+            {
+                start.Level = StreamsLevel.Third;
+            }
+
             Current = (T)message!;
             return message is not null;
         }

@@ -1,0 +1,188 @@
+using static Skep.Streams.Tests.Cluster.IncompleteReplicas;
+using BrokerStanding = Skep.V1.BrokerStanding;
+using Kind = Skep.V1.BrokerFault.Types.Kind;
+
+namespace Skep.Streams.Tests.Cluster;
+
+/// <summary>Broker 3 registers as Skep 0.3.0, and takes over when broker 1 restarts for its upgrade.</summary>
+[Slow]
+public sealed class A_follower_of_a_leader_of_the_previous_release
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Keeps_and_reports_the_records_that_the_leader_lacks_until_that_is_upgraded(bool isLeaderEmpty) =>
+        SimulatedCluster.ForSeeds(10, 3, cluster =>
+        {
+            ModelPartition partition = Written(cluster);
+            long start = isLeaderEmpty ? partition.End : FirstKept;
+            UpgradeBroker1(cluster, partition, () => SetStartOfBroker3(cluster, partition, start));
+            partition.Write(3);
+
+            Assert.Equal(0, LogOf(cluster[1], partition).Start);
+            AwaitReportOfBroker1(cluster);
+            Assert.Contains(
+                cluster.Managers.Leader.Service.Findings().OfCluster().Findings,
+                finding => finding.Text.Contains(
+                    $"offsets 0 to {start - 1} of topic1-0 are missing at the leader, broker 3", StringComparison.Ordinal));
+
+            UpgradeBroker3(cluster, partition);
+
+            partition.CheckAllReplicas();
+            Assert.Equal(0, LogOf(cluster[3], partition).Start);
+            cluster.Until("the report has ended", () => !cluster.Reports(1, Kind.LeaderLacksFirstRecords), 3);
+        });
+
+    [Fact]
+    public void Keeps_them_across_its_own_restart() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    {
+        ModelPartition partition = Reported(cluster);
+
+        cluster[1].Kill();
+        cluster[1].Start();
+        partition.Write(3, withinSeconds: 20);
+
+        AwaitReportOfBroker1(cluster);
+        Assert.Equal(0, LogOf(cluster[1], partition).Start);
+    });
+
+    [Fact]
+    public void Deletes_them_when_the_leader_deletes_later_ones() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    {
+        ModelPartition partition = Reported(cluster);
+
+        partition.AtALeader(static leader => leader.Delete(FirstKept + 1));
+
+        cluster.Until("it has deleted them", () => LogOf(cluster[1], partition).Start == FirstKept + 1);
+        cluster.Until("it is resolved", () => cluster.Reports(1, Kind.LeaderLacksFirstRecords, isResolved: true));
+    });
+
+    [Fact]
+    public void Follows_a_deletion_that_is_the_first_event_of_an_idle_partition() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    {
+        ModelPartition partition = Written(cluster);
+        UpgradeBroker1(cluster, partition, static () => { });
+        cluster.Scheduler.Run(1);
+
+        partition.AtALeader(static leader => leader.Delete(FirstKept));
+
+        cluster.Until("it has deleted them", () => LogOf(cluster[1], partition).Start == FirstKept);
+    });
+
+    [Theory]
+    [InlineData("retention.ms", "30000")]
+    [InlineData("retention.bytes", "1")]
+    public void Follows_the_retention_that_it_has_missed_without_a_report(string setting, string value) =>
+        SimulatedCluster.ForSeeds(5, 3, cluster =>
+        {
+            ModelPartition partition = cluster.Create([1, 3], (setting, value), ("segment.bytes", "1024"), ("min.insync.replicas", "1"));
+            (partition.Expires, partition.HasTimestamps) = (true, true);
+            RegisterBroker3AsPreviousRelease(cluster, partition);
+            partition.Write(100);
+
+            UpgradeBroker1(cluster, partition, () => cluster.Until(
+                "the leader has applied retention", () => LogOf(cluster[3], partition).Start > 0, 120));
+            cluster.Scheduler.Run(3);
+
+            Assert.Equal(LogOf(cluster[3], partition).Start, LogOf(cluster[1], partition).Start);
+            Assert.Empty(cluster[1].Broker!.Faults.List());
+        });
+
+    [Fact]
+    public void Cannot_be_reassigned_away_while_it_has_them() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    {
+        ModelPartition partition = Reported(cluster);
+
+        Assert.Equal(
+            "broker 1 has first records that a leader of Skep 0.3.0 lacks: keep it, or upgrade that leader first",
+            Reassign(cluster, partition, 3, 2));
+        Assert.Null(Reassign(cluster, partition, 3, 1, 2));
+    });
+
+    [Fact]
+    public void Is_drained_only_when_they_can_be_copied() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    {
+        ModelPartition partition = Reported(cluster);
+
+        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Drained;
+        cluster.Scheduler.Run(60);
+        Assert.Contains(1, partition.State.Replicas);
+
+        UpgradeBroker3(cluster, partition);
+        cluster.Until("it is drained", () => !partition.State.Replicas.Contains(1), 120);
+        Assert.Contains(partition.State.Replicas, broker => LogOf(cluster[broker], partition).Start == 0);
+    });
+
+    [Fact]
+    public void Does_not_lose_them_to_a_replica_that_has_copied_that_leader() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    {
+        ModelPartition partition = Reported(cluster);
+        Move(cluster, partition, 3, 1, 2);
+
+        Move(cluster, partition, 2, 1);
+        partition.Write(3, withinSeconds: 20);
+
+        Assert.Equal(0, LogOf(cluster[1], partition).Start);
+        Assert.Equal("broker 1 has them", AwaitReport(cluster, 2).Detail);
+    });
+
+    private static ModelPartition Written(SimulatedCluster cluster)
+    {
+        ModelPartition partition = cluster.Create([1, 3], ("min.insync.replicas", "1"));
+        RegisterBroker3AsPreviousRelease(cluster, partition);
+        partition.Write(40);
+        cluster.Scheduler.Run(1);
+        return partition;
+    }
+
+    private static ModelPartition Reported(SimulatedCluster cluster)
+    {
+        ModelPartition partition = Written(cluster);
+        UpgradeBroker1(cluster, partition, () => SetStartOfBroker3(cluster, partition, FirstKept));
+        AwaitReportOfBroker1(cluster);
+        return partition;
+    }
+
+    private static void RegisterBroker3AsPreviousRelease(SimulatedCluster cluster, ModelPartition partition)
+    {
+        cluster.Managers.OfPreviousRelease.Add(cluster[3].Machine);
+        StopAndFence(cluster, 3);
+        cluster[3].Start();
+        AwaitInSync(cluster, partition, 3);
+    }
+
+    private static void SetStartOfBroker3(SimulatedCluster cluster, ModelPartition partition, long start) =>
+        cluster[3].Process.Run(() => SetStart(LogOf(cluster[3], partition), start));
+
+    private static void UpgradeBroker1(SimulatedCluster cluster, ModelPartition partition, Action meanwhile)
+    {
+        StopAndFence(cluster, 1);
+        cluster.Until("broker 3 leads", () => partition.State.Leader == 3);
+        meanwhile();
+        A_follower_without_its_first_records.StartUpgraded(cluster[1]);
+        AwaitInSync(cluster, partition, 1);
+    }
+
+    private static void UpgradeBroker3(SimulatedCluster cluster, ModelPartition partition)
+    {
+        StopAndFence(cluster, 3);
+        cluster.Managers.OfPreviousRelease.Clear();
+        A_follower_without_its_first_records.StartUpgraded(cluster[3]);
+        AwaitInSync(cluster, partition, 3);
+    }
+
+    private static void StopAndFence(SimulatedCluster cluster, int broker)
+    {
+        cluster[broker].Stop();
+        cluster.Until("it is fenced", () => !cluster.Managers.Metadata.IsAlive(broker));
+    }
+
+    private static void AwaitInSync(SimulatedCluster cluster, ModelPartition partition, int broker) =>
+        cluster.Until($"broker {broker} is in sync", () => partition.State.InSync.Contains(broker), 30);
+
+    private static void AwaitReportOfBroker1(SimulatedCluster cluster)
+    {
+        cluster.Until("it is reported", () => cluster.Reports(1, Kind.LeaderLacksFirstRecords));
+        cluster.Scheduler.Run(2);
+    }
+}

@@ -21,7 +21,7 @@ internal sealed partial class BrokerFaults(TimeProvider time, Func<PartitionId, 
     /// <summary>The most replicas without their first records that a broker reports at a time.</summary>
     public const int MaxMissingFirstRecords = 500;
 
-    /// <summary>The most leaders' replicas without them that it reports at a time. One report protects all of its replicas.</summary>
+    /// <summary>The most partitions whose leader lacks their first records that a broker reports at a time.</summary>
     public const int MaxLeaderLacksFirstRecords = 100;
 
     private const int MaxFaults = 1_000;

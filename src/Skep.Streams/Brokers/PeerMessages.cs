@@ -90,7 +90,9 @@ internal static class PeerMessages
         writer.Int32(request.LastEpoch);
         if (purpose != PeerPurpose.Version1)
         {
-            writer.Int64(request.LogStart);
+            // A start before its own makes a leader of 0.3.0 respond at once, so that the follower learns its start before any deletion.
+            bool asksForStart = purpose < PeerPurpose.FollowUncheckedStart && request.HighWatermark < 0;
+            writer.Int64(asksForStart ? -1 : request.LogStart);
             writer.Int64(request.HighWatermark);
             writer.Boolean(request.WantsVerification);
             writer.Boolean(request.IsFull);

@@ -22,7 +22,7 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>A follower deletes only what its leader has deleted, so one with a full disk depends on it to free space.</summary>
+    /// <summary>A follower deletes nothing after its leader's start, so one with a full disk depends on it to free space.</summary>
     public void ApplyRetentionIfAFollowerIsFull(long nowMs)
     {
         lock (_log.Gate)

@@ -141,7 +141,7 @@ internal sealed partial class Replica
 
     private void LeadWithUncheckedStart()
     {
-        _laterStart = null;
+        (_laterStart, _unexplainedLeaderStart) = (null, null);
         _leader!.UncheckedStart = _log.IsStartUnchecked ? Start : null;
         _knownStarts = _log.IsStartUnchecked ? [] : null;
         if (_log.EarlierStart is var (start, holder))
@@ -182,7 +182,8 @@ internal sealed partial class Replica
             _log.Delete(leader.LogStart);
         }
 
-        if (leader.IsStartUnchecked is { } isUnchecked && Start == leader.LogStart)
+        // A leader of 0.3.0 knows nothing about its start, so it casts no new doubt on this one.
+        if (leader.IsStartUnchecked is { } isUnchecked && _initialLeaderStart is null && Start == leader.LogStart)
         {
             _log.MarkStart(isUnchecked);
         }

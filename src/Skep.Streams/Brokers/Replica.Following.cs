@@ -107,7 +107,7 @@ internal sealed partial class Replica
                 return OtherEpochPause;
             }
 
-            LeaderResponse leader = WithStartCheck(received, follower);
+            LeaderResponse leader = NoteLeaderStart(received, follower);
             if (leader.LogStart > End)
             {
                 // The leader has deleted the records that this replica needs next.
@@ -138,8 +138,7 @@ internal sealed partial class Replica
             FollowStart(leader);
             TimeSpan? pause = !records.IsEmpty ? Store(leader, records) : leader.HasMore && IsOutOfSpace ? RefusalPause : null;
             _log.Commit(response.HighWatermark);
-            _hasCaughtUp |= !leader.HasMore;
-            DeleteExpiredBeforeLeaderStart();
+            ExplainLeaderStart(leader);
             NotePurging(leader.PurgeableBefore, leader.PurgedBefore);
             IsCopying = pause is null && leader.HasMore && State is { IsMoving: true } state && !state.InSync.Contains(_self!.Id)
                 && !state.Before.Contains(_self.Id);

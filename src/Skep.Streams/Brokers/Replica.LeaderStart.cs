@@ -8,11 +8,11 @@ namespace Skep.Streams.Brokers;
 /// </summary>
 internal sealed partial class Replica
 {
-    // The start in that leader's first response of this epoch.
+    // The start in the first response of this epoch, if the leader runs 0.3.0.
     private long? _initialLeaderStart;
 
-    // Until then this log's size says nothing about retention.
-    private bool _hasCaughtUp;
+    // The last such start that retention did not explain. It outlasts the epoch, so that the report has no gap during an election.
+    private (long Start, int Leader)? _unexplainedLeaderStart;
 
     /// <summary>The records that this follower keeps although its leader of 0.3.0 lacks them; null if there are none.</summary>
     public (long From, long To, int Leader)? RecordsThatLeaderLacks
@@ -21,19 +21,20 @@ internal sealed partial class Replica
         {
             lock (_log.Gate)
             {
-                return _hasCaughtUp && _initialLeaderStart is { } to && to > Start ? (Start, to, State!.Leader) : null;
+                return _unexplainedLeaderStart is var (to, leader) && to > Start ? (Start, to, leader) : null;
             }
         }
     }
 
-    // That leader lets only followers be in sync that have deleted all before its start.
+    // A leader of 0.3.0 lets only followers be in sync that have deleted all before its start.
     private long StartToSend => Math.Max(_log.SyncedStart, _initialLeaderStart ?? 0);
 
-    // Fills in what that leader does not send.
-    private LeaderResponse WithStartCheck(in LeaderResponse leader, PartitionFollower follower)
+    // Returns the response with the mark of an unchecked start, which a leader of 0.3.0 does not send.
+    private LeaderResponse NoteLeaderStart(in LeaderResponse leader, PartitionFollower follower)
     {
         if (leader.IsStartUnchecked is not null || leader.IsUnchecked)
         {
+            _unexplainedLeaderStart = null;
             return leader;
         }
 
@@ -52,6 +53,16 @@ internal sealed partial class Replica
     }
 
     // The leader may have applied retention while this broker was restarting.
+    private void ExplainLeaderStart(in LeaderResponse leader)
+    {
+        bool awaitsFullSize = leader.HasMore && Settings.RetentionBytes is not null;
+        if (_initialLeaderStart is { } start && _unexplainedLeaderStart != (start, State!.Leader) && !awaitsFullSize)
+        {
+            DeleteExpiredBeforeLeaderStart();
+            _unexplainedLeaderStart = (start, State.Leader);
+        }
+    }
+
     private void DeleteExpiredBeforeLeaderStart()
     {
         if (_initialLeaderStart is { } leaderStart && leaderStart > Start)

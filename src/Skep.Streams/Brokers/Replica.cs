@@ -304,7 +304,7 @@ internal sealed partial class Replica
     private void StopRole(short error)
     {
         (_leader, _follower, _isMatched, _proposed, _announced, Refusal) = (null, null, false, null, null, null);
-        (_initialLeaderStart, _hasCaughtUp) = (null, false);
+        _initialLeaderStart = null;
         _followers.Clear();
         _followerStarts.Clear();
         _fullFollowers.Clear();

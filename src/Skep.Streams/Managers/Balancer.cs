@@ -18,7 +18,7 @@ internal sealed partial class Balancer
     private readonly StreamsMetadata _now;
     private readonly IReadOnlyDictionary<int, BrokerView> _views;
     private readonly Func<PartitionId, long> _sizeOf;
-    private readonly Func<PartitionState, int, bool> _mustKeep;
+    private readonly Func<PartitionId, int, bool> _mustKeep;
     private readonly List<Place> _places = [];
     private readonly Dictionary<int, int> _replicaCounts;
     private readonly Dictionary<int, int> _busy;
@@ -27,7 +27,7 @@ internal sealed partial class Balancer
 
     private Balancer(
         StreamsMetadata now, IReadOnlyDictionary<int, BrokerView> views, Func<PartitionId, long> sizeOf,
-        Func<PartitionState, int, bool> mustKeep)
+        Func<PartitionId, int, bool> mustKeep)
     {
         (_now, _views, _sizeOf, _mustKeep) = (now, views, sizeOf, mustKeep);
         _replicaCounts = now.Brokers.Keys.ToDictionary(static b => b, static _ => 0);
@@ -58,10 +58,10 @@ internal sealed partial class Balancer
     /// <param name="views">The observed state of each broker.</param>
     /// <param name="sizeOf">The bytes of a partition, as far as they matter.</param>
     /// <param name="losesRecords">Whether a partition would lose records if its move in progress ended with these replicas.</param>
-    /// <param name="mustKeep">Whether a partition would lose records if a new move replaced this broker.</param>
+    /// <param name="mustKeep">Whether a partition would lose records if a move replaced this broker.</param>
     public static IReadOnlyList<StreamsCommand> Next(
         StreamsMetadata now, IReadOnlyDictionary<int, BrokerView> views, Func<PartitionId, long> sizeOf,
-        Func<PartitionId, ImmutableArray<int>, bool>? losesRecords = null, Func<PartitionState, int, bool>? mustKeep = null)
+        Func<PartitionId, ImmutableArray<int>, bool>? losesRecords = null, Func<PartitionId, int, bool>? mustKeep = null)
     {
         var balancer = new Balancer(now, views, sizeOf, mustKeep ?? (static (_, _) => false));
         balancer.Redirect(losesRecords ?? (static (_, _) => false));
@@ -84,6 +84,12 @@ internal sealed partial class Balancer
         {
             PartitionState state = place.State;
             ImmutableArray<int> goal = place.Goal;
+            if (state.Before.Except(goal).Where(b => _mustKeep(place.Id, b)).ToArray() is [var holder, ..])
+            {
+                Move(place, [], holder, holder, $"broker {holder} has records that the leader lacks");
+                continue;
+            }
+
             foreach (int bad in goal.Where(t => !state.InSync.Contains(t) && HasFailed(t, isNew: !state.Before.Contains(t))))
             {
                 if (Choose(place.Id, goal, bad) is { } better)
@@ -107,7 +113,7 @@ internal sealed partial class Balancer
         foreach (Place place in _places.Where(static p => !p.State.IsMoving && p.State.Leader != PartitionState.NoLeader))
         {
             ImmutableArray<int> goal = place.Goal;
-            foreach (int old in place.Goal.Where(b => StandingOf(b) != BrokerStanding.Active && !_mustKeep(place.State, b)))
+            foreach (int old in place.Goal.Where(b => StandingOf(b) != BrokerStanding.Active && MayReplace(place, b)))
             {
                 if (_busy.GetValueOrDefault(place.State.Leader) < MaxConcurrent && _busy.Values.Any(static b => b < MaxConcurrent)
                     && Choose(place.Id, goal, old) is { } other && IsFree(place, other))
@@ -124,7 +130,7 @@ internal sealed partial class Balancer
         foreach (Place place in _places.Where(IsIdle))
         {
             string[] racks = [.. place.Goal.Select(RackOf)];
-            int[] doubled = [.. place.Goal.Where(b => racks.Count(r => r == RackOf(b)) > 1 && !_mustKeep(place.State, b))];
+            int[] doubled = [.. place.Goal.Where(b => racks.Count(r => r == RackOf(b)) > 1 && MayReplace(place, b))];
             if (doubled.Length > 0 && !_now.Brokers.Values.All(b => racks.Contains(b.Start.Rack)))
             {
                 int old = doubled.MaxBy(b => _replicaCounts[b]);
@@ -156,7 +162,7 @@ internal sealed partial class Balancer
                 Place? found = null;
                 foreach (Place place in _places.Where(p => p.Goal.Contains(from) && !p.Goal.Contains(to) && IsIdle(p)))
                 {
-                    if (IsFree(place, to) && KeepsRacks(place.Goal, from, to) && HasCapacity(to, place.Id) && !_mustKeep(place.State, from))
+                    if (IsFree(place, to) && KeepsRacks(place.Goal, from, to) && HasCapacity(to, place.Id) && MayReplace(place, from))
                     {
                         found = place;
                         if (place.Goal[0] != from && place.State.Leader != from)
@@ -183,6 +189,14 @@ internal sealed partial class Balancer
         return _now.Brokers.Values
             .Where(b => !goal.Contains(b.Id) && b.AcceptsReplicas && _views[b.Id].IsSteady && HasCapacity(b.Id, partition))
             .OrderBy(b => racks.Contains(b.Start.Rack)).ThenBy(b => _replicaCounts[b.Id]).ThenBy(static b => b.Id).FirstOrDefault()?.Id;
+    }
+
+    // An upgraded broker that has just started, or just reached this manager, may have yet to report what a leader of 0.3.0 lacks.
+    private bool MayReplace(Place place, int broker)
+    {
+        bool mayReportSoon = StreamsLevel.IsBelowFourth(_now, place.State.Leader) && !StreamsLevel.IsBelowFourth(_now, broker)
+            && _now.IsAlive(broker) && !_views[broker].IsSteady;
+        return !mayReportSoon && !_mustKeep(place.Id, broker);
     }
 
     // Whether the leader and the target are below the limit of concurrent moves.

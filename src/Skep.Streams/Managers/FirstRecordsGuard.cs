@@ -78,15 +78,22 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
     }
 
     /// <summary>Whether a replica must stay, because it may have records that its leader of 0.3.0 would not copy to a new one.</summary>
-    /// <remarks>A broker lists only some of those partitions, so any report counts.</remarks>
-    public bool MustKeep(StreamsMetadata now, PartitionState state, int broker) =>
-        now.Brokers.GetValueOrDefault(state.Leader)?.Start.Level < StreamsLevel.Fourth
-        && now.Brokers.GetValueOrDefault(broker) is { Standing: not BrokerStanding.Removed }
-        && reports.FaultsOf(broker)?.Any(static f => f is { Kind: Kind.LeaderLacksFirstRecords, IsResolved: false }) == true;
+    public bool MustKeep(StreamsMetadata now, PartitionId partition, int broker)
+    {
+        if (StateOf(now, partition) is not { } state || !StreamsLevel.IsBelowFourth(now, state.Leader)
+            || now.Brokers.GetValueOrDefault(broker) is null or { Standing: BrokerStanding.Removed })
+        {
+            return false;
+        }
+
+        // A full list says nothing about the partitions that are not in it.
+        BrokerFault[] faults = [.. FaultsOf(broker, Kind.LeaderLacksFirstRecords)];
+        return faults.Length >= BrokerFaults.MaxLeaderLacksFirstRecords || faults.Any(f => IsOf(f, partition));
+    }
 
     private int? DroppedHolder(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target) =>
         !target.IsEmpty && StateOf(now, partition) is { } state
-            ? state.Replicas.Except(target).Where(broker => MustKeep(now, state, broker)).Cast<int?>().FirstOrDefault()
+            ? state.Replicas.Except(target).Where(broker => MustKeep(now, partition, broker)).Cast<int?>().FirstOrDefault()
             : null;
 
     private static PartitionState? StateOf(StreamsMetadata now, PartitionId partition) =>
@@ -114,9 +121,9 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
             return "none of the remaining brokers responds: start one of them, or add one that does";
         }
 
-        // A leader of 0.3.0 needs no report: a follower that has more reports that itself.
+        // If a leader of 0.3.0 lacks records, the report comes from the follower that has them.
         bool keepsLeader = alive.Contains(StateOf(now, partition)!.Leader);
-        return keepsLeader || alive.Any(broker => now.Brokers[broker].Start.Level >= StreamsLevel.Fourth)
+        return keepsLeader || alive.Any(broker => !StreamsLevel.IsBelowFourth(now, broker))
             ? null
             : $"broker {alive[0]} runs a release before Skep 0.4, and cannot report whether its log is complete: "
                 + "upgrade it first, or list the partition's leader first";
@@ -125,8 +132,8 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
     private static bool IsOf(BrokerFault fault, PartitionId partition) =>
         fault.Partition.Index == partition.Index && Wire.Id(fault.Partition.Topic) == partition.Topic;
 
-    private IEnumerable<BrokerFault> FaultsOf(int broker) =>
-        reports.FaultsOf(broker)?.Where(static f => f is { Kind: Kind.MissingFirstRecords, IsResolved: false }) ?? [];
+    private IEnumerable<BrokerFault> FaultsOf(int broker, Kind kind = Kind.MissingFirstRecords) =>
+        reports.FaultsOf(broker)?.Where(f => f.Kind == kind && !f.IsResolved) ?? [];
 
     // A full list says nothing about the partitions that are not in it.
     private int? BrokerWithUnlistedFaults(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)

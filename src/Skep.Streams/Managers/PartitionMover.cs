@@ -99,7 +99,7 @@ internal sealed partial class PartitionMover(
                 Dictionary<PartitionId, long> sizes = Sizes();
                 commands.AddRange(Balancer.Next(
                     metadata, views, p => sizes.GetValueOrDefault(p), (p, target) => _firstRecords.WouldLoseRecords(metadata, p, target),
-                    (state, broker) => _firstRecords.MustKeep(metadata, state, broker)));
+                    (p, broker) => _firstRecords.MustKeep(metadata, p, broker)));
                 _isBalanced = commands.Count == 0;
             }
 

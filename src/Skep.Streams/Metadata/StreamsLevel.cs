@@ -31,6 +31,10 @@ public static class StreamsLevel
         ? null
         : $"{feature} needs Skep 0.4 on all managers and brokers: upgrade them, and run swarmctl cluster finalize-upgrade";
 
+    /// <summary>Whether a broker is registered with a release before Skep 0.4.</summary>
+    internal static bool IsBelowFourth(StreamsMetadata metadata, int broker) =>
+        metadata.Brokers.GetValueOrDefault(broker)?.Start.Level < Fourth;
+
     /// <summary>The level that the cluster should have.</summary>
     /// <param name="metadata">The brokers. Lost and removed ones do not count.</param>
     /// <param name="ofManagers">The lowest level of any manager; null while a manager has not reported its own.</param>

@@ -58,11 +58,14 @@ public sealed class A_follower_of_a_leader_of_the_previous_release
     });
 
     [Fact]
-    public void Follows_a_deletion_that_is_the_first_event_of_an_idle_partition() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    public void Follows_a_deletion_before_the_first_tick_of_a_new_leader() => SimulatedCluster.ForSeeds(9, 3, cluster =>
     {
         ModelPartition partition = Written(cluster);
-        UpgradeBroker1(cluster, partition, static () => { });
-        cluster.Scheduler.Run(1);
+        partition.Move(3, 1);
+        ElectPreferred(cluster, partition);
+        cluster.Until("both know the new leader", () => cluster[3].Broker!.Find(partition.Id)!.Leads
+            && cluster[1].Broker!.Find(partition.Id)!.LeaderToFollow == 3);
+        cluster.Scheduler.Run(0.03);
 
         partition.AtALeader(static leader => leader.Delete(FirstKept));
 
@@ -100,11 +103,38 @@ public sealed class A_follower_of_a_leader_of_the_previous_release
     });
 
     [Fact]
-    public void Is_drained_only_when_they_can_be_copied() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    public void Stays_if_a_move_has_started_before_its_report() => SimulatedCluster.ForSeeds(5, 3, cluster =>
+    {
+        ModelPartition partition = Written(cluster);
+        cluster.Network.Block(cluster[2].Machine, cluster[1].Machine);
+        cluster.Network.Block(cluster[2].Machine, cluster[3].Machine);
+        partition.Move(3, 2);
+        cluster.Until("the move has started", () => partition.State.IsMoving);
+
+        UpgradeBroker1(cluster, partition, () => SetStartOfBroker3(cluster, partition, FirstKept));
+        AwaitReportOfBroker1(cluster);
+
+        Assert.Equal([1, 3], partition.State.Replicas.Order());
+    });
+
+    [Fact]
+    public void Can_be_reassigned_away_from_other_partitions() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    {
+        Reported(cluster);
+        ModelPartition other = cluster.Create([3, 1]);
+
+        Assert.Null(Reassign(cluster, other, 3, 2));
+    });
+
+    [Fact]
+    public void Is_drained_only_when_they_can_be_copied_also_if_it_restarts() => SimulatedCluster.ForSeeds(5, 3, cluster =>
     {
         ModelPartition partition = Reported(cluster);
 
         cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Drained;
+        cluster.Scheduler.Run(60);
+        StopAndFence(cluster, 1);
+        cluster[1].Start();
         cluster.Scheduler.Run(60);
         Assert.Contains(1, partition.State.Replicas);
 

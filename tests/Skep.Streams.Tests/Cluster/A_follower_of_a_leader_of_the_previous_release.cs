@@ -134,7 +134,10 @@ public sealed class A_follower_of_a_leader_of_the_previous_release
         cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Drained;
         cluster.Scheduler.Run(60);
         StopAndFence(cluster, 1);
+        cluster.Network.Block(cluster[1].Machine, cluster[3].Machine);
         cluster[1].Start();
+        cluster.Scheduler.Run(3);
+        cluster.Network.Heal();
         cluster.Scheduler.Run(60);
         Assert.Contains(1, partition.State.Replicas);
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Confluent.Kafka;
 using Skep.Acceptance.Streams;
 using Skep.Kafka;
+using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Acceptance.Managers;
 
@@ -56,6 +57,66 @@ public sealed class An_upgrade_of_brokers
         await CommitsATransactionAsync(c, before: Partitions * traffic.Written);
     }
 
+    [Fact]
+    public async Task Keeps_the_first_records_while_a_broker_that_has_lost_them_leads_on_the_release()
+    {
+        await using SkepCluster c = await Brokers.StartAsync(3, program: Release.V0_3.Swarmd);
+        (Daemon complete, Daemon other, Daemon incomplete) = (c.Daemons[0], c.Daemons[1], c.Daemons[2]);
+        var report = new FaultReport(c, Topic);
+        string[] written = [.. Enumerable.Range(0, 3_000).Select(static i => $"{i}".PadRight(1_000, 'x'))];
+        await Brokers.OkAsync(c, "create", Topic, "--partitions", "1", "--replicas", "3", "--config", "segment.bytes=1048576");
+        await OrderReplicasAsync(c, complete, other, incomplete);
+        await Brokers.ProduceAsync(c, Topic, written);
+        await LoseFirstSegmentAsync(c, incomplete);
+        await report.IsHealthyAsync();
+        foreach (Daemon upgraded in (Daemon[])[complete, other])
+        {
+            await RestartAsync(c, upgraded, Programs.Swarmd);
+            await report.IsHealthyAsync();
+        }
+
+        // Only a manager of this build has words for the fault.
+        while (await c.LeaderAsync() == incomplete)
+        {
+            await RestartAsync(c, incomplete, Release.V0_3.Swarmd);
+        }
+        await OrderReplicasAsync(c, incomplete, complete, other);
+        await report.NamesActiveAsync(complete, Kind.LeaderLacksFirstRecords);
+        Assert.InRange((await Brokers.ConsumeAsync(c, Topic)).Length, 1, written.Length - 1);
+
+        await RestartAsync(c, incomplete, Programs.Swarmd);
+
+        await report.IsHealthyAsync();
+        await OrderReplicasAsync(c, incomplete, complete, other);
+        Assert.Equal(written, await Brokers.ConsumeAsync(c, Topic));
+    }
+
+    private static async Task OrderReplicasAsync(SkepCluster c, params Daemon[] leaderFirst)
+    {
+        string leader = await Brokers.IdsOfAsync(c, leaderFirst[0]);
+        await Brokers.OkAsync(c, "reassign", Topic, "--to", await Brokers.IdsOfAsync(c, leaderFirst));
+        await Wait.Until(
+            $"{leaderFirst[0].Name} leads",
+            async () =>
+            {
+                await Brokers.CtlAsync(c, null, "elect", Topic);
+                MetadataPartition partition = (await PartitionsAsync(c))[0];
+                return $"{partition.LeaderId}" == leader;
+            },
+            c.LogsAsync);
+    }
+
+    // The release salvages the other segments, and takes the start of the second one for that of the log.
+    private static async Task LoseFirstSegmentAsync(SkepCluster c, Daemon broker)
+    {
+        broker.Signal(Posix.Terminate);
+        Assert.Equal(0, await broker.EndedAsync());
+        string directory = StoredRecords.DirectoryOf(broker);
+        File.Delete(StoredRecords.Segments(directory)[0]);
+        File.Delete(Path.Combine(directory, "partitions"));
+        await c.ReturnAsync(broker, 3);
+    }
+
     private static Task<Said> CreateCompactedAsync(SkepCluster c) =>
         Brokers.CtlAsync(c, null, "create", "latest", "--config", "cleanup.policy=compact");
 
@@ -93,13 +154,18 @@ public sealed class An_upgrade_of_brokers
 
     private static async Task<bool> ElectAsync(SkepCluster c)
     {
-        const short Version = 12;
         await Brokers.OkAsync(c, "elect", Topic);
+        MetadataPartition[] partitions = await PartitionsAsync(c);
+        return partitions.Where(static p => p.LeaderId >= 0 && p.IsrNodes.Length == 3).DistinctBy(static p => p.LeaderId).Count() == 3;
+    }
+
+    private static async Task<MetadataPartition[]> PartitionsAsync(SkepCluster c)
+    {
+        const short Version = 12;
         using WireClient client = await WireClient.ConnectAsync(Brokers.AddressOf(c.Manager));
         MetadataResponse metadata = await client.AskAsync<MetadataResponse>(
             Version, new MetadataRequest { Topics = [new MetadataTopicName { Name = Topic }] });
-        MetadataPartition[] partitions = metadata.Topics[0].Partitions;
-        return partitions.Where(static p => p.LeaderId >= 0 && p.IsrNodes.Length == 3).DistinctBy(static p => p.LeaderId).Count() == 3;
+        return metadata.Topics[0].Partitions;
     }
 
     // No other topic has records.

@@ -49,7 +49,7 @@ public sealed class A_recovery_that_has_missed_an_election
         await using SkepCluster c = await Brokers.StartAsync(3);
         Daemon[] managers = [.. c.Daemons];
         await CreateTopicAsync(c, managers[..2]);
-        string successor = await IdsOfAsync(c, managers[2]);
+        string successor = await Brokers.IdsOfAsync(c, managers[2]);
         await c.CaughtUpAsync();
         await managers[0].KillAsync();
         await UntilWhySaysAsync(c, "has an out-of-sync replica");
@@ -77,7 +77,7 @@ public sealed class A_recovery_that_has_missed_an_election
         Daemon[] workers = [.. c.Daemons.Skip(1)];
         await CreateTopicAsync(c, workers[..1]);
         string[] restore = await BackUpAsync(c);
-        await Brokers.OkAsync(c, "reassign", Topic, "--to", await IdsOfAsync(c, workers));
+        await Brokers.OkAsync(c, "reassign", Topic, "--to", await Brokers.IdsOfAsync(c, workers));
         await UntilWhySaysAsync(c, "all replicas are in sync");
         await FailOverAndStopAllAsync(c, workers[0]);
 
@@ -124,23 +124,11 @@ public sealed class A_recovery_that_has_missed_an_election
         }
     }
 
-    private static async Task<string> IdsOfAsync(SkepCluster c, params Daemon[] replicas)
-    {
-        string[] brokers = (await Brokers.OkAsync(c, "brokers")).Split('\n');
-        List<string> ids = [];
-        foreach (Daemon replica in replicas)
-        {
-            string node = (await c.NodeAsync(replica.Name)).Id;
-            ids.Add(brokers.Single(line => line.Contains(node, StringComparison.Ordinal)).Split(' ')[0]);
-        }
-        return string.Join(',', ids);
-    }
-
     // The first replica leads.
     private static async Task CreateTopicAsync(SkepCluster c, Daemon[] replicas)
     {
         await Brokers.OkAsync(c, "create", Topic, "--replicas", $"{replicas.Length}");
-        await Brokers.OkAsync(c, "reassign", Topic, "--to", await IdsOfAsync(c, replicas));
+        await Brokers.OkAsync(c, "reassign", Topic, "--to", await Brokers.IdsOfAsync(c, replicas));
         await UntilWhySaysAsync(c, "all replicas are in sync");
         await Brokers.OkAsync(c, "elect", Topic);
         await Brokers.ProduceAsync(c, Topic, ["before the election"]);

@@ -96,6 +96,19 @@ internal static class Brokers
     public static async Task<string> OkAsync(SkepCluster cluster, params string[] arguments) =>
         (await CtlAsync(cluster, null, arguments)).Ok;
 
+    /// <summary>The broker IDs of daemons, as <c>--to</c> takes them.</summary>
+    public static async Task<string> IdsOfAsync(SkepCluster cluster, params Daemon[] replicas)
+    {
+        string[] brokers = (await OkAsync(cluster, "brokers")).Split('\n');
+        List<string> ids = [];
+        foreach (Daemon replica in replicas)
+        {
+            string node = (await cluster.NodeAsync(replica.Name)).Id;
+            ids.Add(brokers.Single(line => line.Contains(node, StringComparison.Ordinal)).Split(' ')[0]);
+        }
+        return string.Join(',', ids);
+    }
+
     /// <summary>Writes lines to a topic.</summary>
     public static async Task ProduceAsync(SkepCluster cluster, string topic, IEnumerable<string> lines) =>
         _ = (await CtlAsync(cluster, string.Join('\n', lines), "produce", topic)).Ok;

@@ -89,6 +89,7 @@ internal sealed class FaultReport(SkepCluster cluster, string topic)
         Kind.LostRecords => ("are lost", "lost_records"),
         Kind.CompactionFailed => ("cannot compact", "compaction_failed"),
         Kind.UnreachableLeader => ("cannot replicate from broker", "unreachable_leader"),
+        Kind.LeaderLacksFirstRecords => ("are missing at the leader", "leader_lacks_first_records"),
         _ => throw new ArgumentOutOfRangeException(nameof(kind)),
     };
 

@@ -107,7 +107,7 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
                 lastGood = _broker.Now;
                 _broker.Faults.Resolve(Unreachable, null);
             }
-            else if (_broker.Now - lastGood > ReportAfter)
+            else if (_broker.Now - lastGood > ReportAfter && !ct.IsCancellationRequested)
             {
                 _broker.Faults.Raise(Unreachable, reason);
             }
@@ -137,10 +137,15 @@ internal sealed partial class LeaderLink : ILeaderLink, IAsyncDisposable
             }
         }
 
-        // An upgraded leader may accept the connection before its new level is known here.
-        while (await frames.NextAsync(ct) is { } frame && purpose == Purpose)
+        while (await frames.NextAsync(ct) is { } frame)
         {
             onResponse();
+            if (purpose != Purpose)
+            {
+                // An upgraded leader has accepted the connection before its new level was known here.
+                return;
+            }
+
             using var outgoing = Outgoing.Defer();
             Take(frame, purpose);
         }

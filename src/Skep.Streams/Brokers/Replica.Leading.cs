@@ -25,7 +25,8 @@ internal sealed partial class Replica
     {
         lock (_log.Gate)
         {
-            if (_leader is not { } leader)
+            // A follower that took this broker for one of 0.3.0 when it connected first asks for the start, and does not send its own.
+            if (_leader is not { } leader || request.LogStart < 0)
             {
                 link.Respond(this, request);
                 return;

@@ -18,7 +18,7 @@ internal sealed partial class Balancer
     private readonly StreamsMetadata _now;
     private readonly IReadOnlyDictionary<int, BrokerView> _views;
     private readonly Func<PartitionId, long> _sizeOf;
-    private readonly Func<PartitionId, int, bool> _mustKeep;
+    private readonly Func<PartitionId, int, KeptRecords> _keptRecords;
     private readonly List<Place> _places = [];
     private readonly Dictionary<int, int> _replicaCounts;
     private readonly Dictionary<int, int> _busy;
@@ -27,9 +27,9 @@ internal sealed partial class Balancer
 
     private Balancer(
         StreamsMetadata now, IReadOnlyDictionary<int, BrokerView> views, Func<PartitionId, long> sizeOf,
-        Func<PartitionId, int, bool> mustKeep)
+        Func<PartitionId, int, KeptRecords> keptRecords)
     {
-        (_now, _views, _sizeOf, _mustKeep) = (now, views, sizeOf, mustKeep);
+        (_now, _views, _sizeOf, _keptRecords) = (now, views, sizeOf, keptRecords);
         _replicaCounts = now.Brokers.Keys.ToDictionary(static b => b, static _ => 0);
         _busy = new Dictionary<int, int>(_replicaCounts);
         _coming = now.Brokers.Keys.ToDictionary(static b => b, static _ => 0L);
@@ -58,12 +58,12 @@ internal sealed partial class Balancer
     /// <param name="views">The observed state of each broker.</param>
     /// <param name="sizeOf">The bytes of a partition, as far as they matter.</param>
     /// <param name="losesRecords">Whether a partition would lose records if its move in progress ended with these replicas.</param>
-    /// <param name="mustKeep">Whether a partition would lose records if a move replaced this broker.</param>
+    /// <param name="keptRecords">Whether a broker has records that the partition's leader would not copy to its replacement.</param>
     public static IReadOnlyList<StreamsCommand> Next(
         StreamsMetadata now, IReadOnlyDictionary<int, BrokerView> views, Func<PartitionId, long> sizeOf,
-        Func<PartitionId, ImmutableArray<int>, bool>? losesRecords = null, Func<PartitionId, int, bool>? mustKeep = null)
+        Func<PartitionId, ImmutableArray<int>, bool>? losesRecords = null, Func<PartitionId, int, KeptRecords>? keptRecords = null)
     {
-        var balancer = new Balancer(now, views, sizeOf, mustKeep ?? (static (_, _) => false));
+        var balancer = new Balancer(now, views, sizeOf, keptRecords ?? (static (_, _) => KeptRecords.None));
         balancer.Redirect(losesRecords ?? (static (_, _) => false));
         balancer.Replace();
         balancer.SpreadOverRacks();
@@ -84,7 +84,7 @@ internal sealed partial class Balancer
         {
             PartitionState state = place.State;
             ImmutableArray<int> goal = place.Goal;
-            if (state.Before.Except(goal).Where(b => _mustKeep(place.Id, b)).ToArray() is [var holder, ..])
+            if (state.Before.Except(goal).Where(b => _keptRecords(place.Id, b) == KeptRecords.Reported).ToArray() is [var holder, ..])
             {
                 Move(place, [], holder, holder, $"broker {holder} has records that the leader lacks");
                 continue;
@@ -191,13 +191,7 @@ internal sealed partial class Balancer
             .OrderBy(b => racks.Contains(b.Start.Rack)).ThenBy(b => _replicaCounts[b.Id]).ThenBy(static b => b.Id).FirstOrDefault()?.Id;
     }
 
-    // An upgraded broker that has just started, or just reached this manager, may have yet to report what a leader of 0.3.0 lacks.
-    private bool MayReplace(Place place, int broker)
-    {
-        bool mayReportSoon = StreamsLevel.IsBelowFourth(_now, place.State.Leader) && !StreamsLevel.IsBelowFourth(_now, broker)
-            && _now.IsAlive(broker) && !_views[broker].IsSteady;
-        return !mayReportSoon && !_mustKeep(place.Id, broker);
-    }
+    private bool MayReplace(Place place, int broker) => _keptRecords(place.Id, broker) == KeptRecords.None;
 
     // Whether the leader and the target are below the limit of concurrent moves.
     private bool IsFree(Place place, int receiver) =>

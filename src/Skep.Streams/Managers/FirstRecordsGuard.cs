@@ -9,12 +9,21 @@ using Kind = Skep.V1.BrokerFault.Types.Kind;
 
 namespace Skep.Streams.Managers;
 
+/// <summary>What the managers know about records that a follower has, and its leader lacks.</summary>
+internal enum KeptRecords
+{
+    None,
+    Unknown,
+    Reported,
+}
+
 /// <summary>Finds moves whose target includes a replica without the log's first records, but not the replica that has them.</summary>
 /// <remarks>
 /// The partition's leader holds back a move that copies its log. One that only removes replicas may end without the leader, so it needs
 /// the current reports of the remaining brokers.
 /// </remarks>
-internal sealed class FirstRecordsGuard(BrokerReports reports)
+/// <param name="isSteady">Whether a broker has served under this manager for long enough to have reached its leaders.</param>
+internal sealed class FirstRecordsGuard(BrokerReports reports, Func<int, bool> isSteady)
 {
     /// <summary>The response to an operator who asks for such a move, or for one that may be; null for any other.</summary>
     public Outcome? Refusal(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
@@ -27,11 +36,9 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
                     + $"keep broker {fault.Peer}, and remove broker {broker} first");
         }
 
-        if (DroppedHolder(now, partition, target) is { } holder)
+        if (RefusalUnderOldLeader(now, partition, target) is { } refusal)
         {
-            return new Outcome(
-                KafkaError.InvalidReplicaAssignment,
-                $"broker {holder} has first records that a leader of Skep 0.3.0 lacks: keep it, or upgrade that leader first");
+            return refusal;
         }
 
         bool cancels = StateOf(now, partition)?.Before.SequenceEqual(target) == true;
@@ -61,7 +68,7 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
     /// <summary>Whether the records may be lost if the move in progress got this target.</summary>
     public bool WouldLoseRecords(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
     {
-        if (DroppedHolder(now, partition, target) is not null)
+        if (RefusalUnderOldLeader(now, partition, target) is not null)
         {
             return true;
         }
@@ -77,24 +84,53 @@ internal sealed class FirstRecordsGuard(BrokerReports reports)
         return !awaitsNewReplica || !state.Before.Contains(fault.Peer);
     }
 
-    /// <summary>Whether a replica must stay, because it may have records that its leader of 0.3.0 would not copy to a new one.</summary>
-    public bool MustKeep(StreamsMetadata now, PartitionId partition, int broker)
+    /// <summary>Whether a replica has records that its leader of 0.3.0 would not copy to a new one.</summary>
+    public KeptRecords RecordsThatLeaderLacks(StreamsMetadata now, PartitionId partition, int broker)
     {
         if (StateOf(now, partition) is not { } state || !StreamsLevel.IsBelowFourth(now, state.Leader)
+            || StreamsLevel.IsBelowFourth(now, broker)
             || now.Brokers.GetValueOrDefault(broker) is null or { Standing: BrokerStanding.Removed })
         {
-            return false;
+            return KeptRecords.None;
         }
 
-        // A full list says nothing about the partitions that are not in it.
         BrokerFault[] faults = [.. FaultsOf(broker, Kind.LeaderLacksFirstRecords)];
-        return faults.Length >= BrokerFaults.MaxLeaderLacksFirstRecords || faults.Any(f => IsOf(f, partition));
+        if (faults.Any(f => IsOf(f, partition)))
+        {
+            return KeptRecords.Reported;
+        }
+
+        // A replica that a move has added has only what it copied from a leader.
+        bool isNew = state.IsMoving && !state.Before.Contains(broker);
+        bool hasReported = reports.FaultsOf(broker) is not null && (isSteady(broker) || !now.IsAlive(broker));
+        bool hasReportedAll = hasReported && faults.Length < BrokerFaults.MaxLeaderLacksFirstRecords;
+        return isNew || hasReportedAll ? KeptRecords.None : KeptRecords.Unknown;
     }
 
-    private int? DroppedHolder(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target) =>
-        !target.IsEmpty && StateOf(now, partition) is { } state
-            ? state.Replicas.Except(target).Where(broker => MustKeep(now, partition, broker)).Cast<int?>().FirstOrDefault()
-            : null;
+    private Outcome? RefusalUnderOldLeader(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
+    {
+        if (target.IsEmpty || StateOf(now, partition) is not { } state)
+        {
+            return null;
+        }
+
+        foreach (int dropped in state.Replicas.Except(target))
+        {
+            string? reason = RecordsThatLeaderLacks(now, partition, dropped) switch
+            {
+                KeptRecords.Reported => $"broker {dropped} has first records that the leader lacks: keep it",
+                KeptRecords.Unknown => $"broker {dropped} has not reported whether it has records that the leader lacks: "
+                    + "try again when it has run for 10 s",
+                _ => null,
+            };
+            if (reason is not null)
+            {
+                return new Outcome(KafkaError.InvalidReplicaAssignment, $"{reason}, or upgrade broker {state.Leader} first");
+            }
+        }
+
+        return null;
+    }
 
     private static PartitionState? StateOf(StreamsMetadata now, PartitionId partition) =>
         now.Find(partition.Topic)?.Partitions.ElementAtOrDefault(partition.Index);

@@ -19,13 +19,14 @@ internal sealed partial class PartitionMover(
     private static readonly TimeSpan ShortPeriod = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
-    private readonly FirstRecordsGuard _firstRecords = new(reports);
     private readonly Dictionary<int, (DiskCapacity Capacity, Dictionary<PartitionId, long> Sizes)> _disks = [];
     private StreamsMetadata? _seen;
     private TimeSpan _lastLook;
     private TimeSpan _lastBalance;
     private bool _isBalanced;
     private bool _isActing;
+
+    public FirstRecordsGuard FirstRecords => field ??= new FirstRecordsGuard(reports, IsSteady);
 
     /// <summary>Resets the state after a leader change.</summary>
     public void Clear()
@@ -98,8 +99,8 @@ internal sealed partial class PartitionMover(
                     standings.IsSteady(b, now) && !unreachable.Contains(b), standings.IsGone(b, now), CapacityOf(b)));
                 Dictionary<PartitionId, long> sizes = Sizes();
                 commands.AddRange(Balancer.Next(
-                    metadata, views, p => sizes.GetValueOrDefault(p), (p, target) => _firstRecords.WouldLoseRecords(metadata, p, target),
-                    (p, broker) => _firstRecords.MustKeep(metadata, p, broker)));
+                    metadata, views, p => sizes.GetValueOrDefault(p), (p, target) => FirstRecords.WouldLoseRecords(metadata, p, target),
+                    (p, broker) => FirstRecords.RecordsThatLeaderLacks(metadata, p, broker)));
                 _isBalanced = commands.Count == 0;
             }
 
@@ -109,6 +110,14 @@ internal sealed partial class PartitionMover(
         if (commands.Count > 0)
         {
             _ = ActAsync(commands);
+        }
+    }
+
+    private bool IsSteady(int broker)
+    {
+        lock (_gate)
+        {
+            return standings.IsSteady(broker, _lastLook);
         }
     }
 

@@ -148,7 +148,7 @@ public sealed partial class StreamsService
 
     private async Task<Outcome?> CheckFirstRecordsAsync(PartitionId partition, ImmutableArray<int> target, TimeSpan deadline)
     {
-        var guard = new FirstRecordsGuard(Reports);
+        FirstRecordsGuard guard = Mover.FirstRecords;
         while (Now < deadline && guard.AwaitedBroker(Metadata, partition, target) is not null)
         {
             await Task.Delay(Period, _time);

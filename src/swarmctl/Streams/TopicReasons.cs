@@ -173,7 +173,8 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
             return "It cannot move until the partition has a leader to copy from.";
         }
         return moves.Brokers.Any(b => b is { Standing: "Active", IsAlive: true } && !partition.ReplicaNodes.Contains(b.Id))
-            ? "It is queued for reassignment, which needs a broker with enough free space and fewer than four moves in progress."
+            ? "It is queued for reassignment, which needs a broker with enough free space and fewer than four moves in progress. "
+                + "During an upgrade, it may also wait until its leader is upgraded."
             : "It cannot move, because no other active broker is without a replica: add a broker, or choose fewer replicas with "
                 + "swarmctl streams reassign.";
     }

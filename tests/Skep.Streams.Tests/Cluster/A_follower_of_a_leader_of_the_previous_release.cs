@@ -97,9 +97,53 @@ public sealed class A_follower_of_a_leader_of_the_previous_release
         ModelPartition partition = Reported(cluster);
 
         Assert.Equal(
-            "broker 1 has first records that a leader of Skep 0.3.0 lacks: keep it, or upgrade that leader first",
+            "broker 1 has first records that the leader lacks: keep it, or upgrade broker 3 first",
             Reassign(cluster, partition, 3, 2));
         Assert.Null(Reassign(cluster, partition, 3, 1, 2));
+    });
+
+    [Fact]
+    public void Cannot_be_reassigned_away_right_after_its_restart() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    {
+        ModelPartition partition = Reported(cluster);
+        StopInTurn(cluster, 1);
+        cluster.Network.Block(cluster[1].Machine, cluster[3].Machine);
+        cluster[1].Start();
+        cluster.Scheduler.Run(3);
+
+        Assert.StartsWith("broker 1 has not reported whether", Reassign(cluster, partition, 3, 2), StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData(BrokerStanding.Drained, true)]
+    [InlineData(BrokerStanding.Lost, true)]
+    [InlineData(BrokerStanding.Removed, false)]
+    public void Is_replaced_only_after_its_removal_if_it_is_down_and_a_new_leading_manager_has_no_report(
+        BrokerStanding standing, bool stays) => SimulatedCluster.ForSeeds(3, 3, cluster =>
+        {
+            ModelPartition partition = Reported(cluster);
+            StopInTurn(cluster, 1);
+            ReplaceLeadingManager(cluster);
+
+            cluster.Managers.Standings[cluster[1].Machine] = standing;
+            cluster.Scheduler.Run(60);
+
+            Assert.Equal(stays, partition.State.Replicas.Contains(1));
+        });
+
+    [Fact]
+    public void Reports_no_fault_when_an_idle_leader_that_was_upgraded_takes_over() => SimulatedCluster.ForSeeds(10, 3, cluster =>
+    {
+        ModelPartition partition = Written(cluster);
+        UpgradeBroker1(cluster, partition, static () => { });
+        UpgradeBroker3(cluster, partition);
+        cluster.Scheduler.Run(20);
+
+        partition.Move(3, 1);
+        cluster.Until("broker 3 leads", () => partition.State.Leader == 3, 20);
+        partition.Write(3);
+
+        Assert.All(cluster.Brokers, static broker => Assert.Empty(broker.Broker!.Faults.List()));
     });
 
     [Fact]
@@ -122,6 +166,7 @@ public sealed class A_follower_of_a_leader_of_the_previous_release
     {
         Reported(cluster);
         ModelPartition other = cluster.Create([3, 1]);
+        cluster.Scheduler.Run(10);
 
         Assert.Null(Reassign(cluster, other, 3, 2));
     });
@@ -133,7 +178,7 @@ public sealed class A_follower_of_a_leader_of_the_previous_release
 
         cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Drained;
         cluster.Scheduler.Run(60);
-        StopAndFence(cluster, 1);
+        StopInTurn(cluster, 1);
         cluster.Network.Block(cluster[1].Machine, cluster[3].Machine);
         cluster[1].Start();
         cluster.Scheduler.Run(3);
@@ -179,7 +224,7 @@ public sealed class A_follower_of_a_leader_of_the_previous_release
     private static void RegisterBroker3AsPreviousRelease(SimulatedCluster cluster, ModelPartition partition)
     {
         cluster.Managers.OfPreviousRelease.Add(cluster[3].Machine);
-        StopAndFence(cluster, 3);
+        StopInTurn(cluster, 3);
         cluster[3].Start();
         AwaitInSync(cluster, partition, 3);
     }
@@ -189,7 +234,7 @@ public sealed class A_follower_of_a_leader_of_the_previous_release
 
     private static void UpgradeBroker1(SimulatedCluster cluster, ModelPartition partition, Action meanwhile)
     {
-        StopAndFence(cluster, 1);
+        StopInTurn(cluster, 1);
         cluster.Until("broker 3 leads", () => partition.State.Leader == 3);
         meanwhile();
         A_follower_without_its_first_records.StartUpgraded(cluster[1]);
@@ -198,16 +243,10 @@ public sealed class A_follower_of_a_leader_of_the_previous_release
 
     private static void UpgradeBroker3(SimulatedCluster cluster, ModelPartition partition)
     {
-        StopAndFence(cluster, 3);
+        StopInTurn(cluster, 3);
         cluster.Managers.OfPreviousRelease.Clear();
         A_follower_without_its_first_records.StartUpgraded(cluster[3]);
         AwaitInSync(cluster, partition, 3);
-    }
-
-    private static void StopAndFence(SimulatedCluster cluster, int broker)
-    {
-        cluster[broker].Stop();
-        cluster.Until("it is fenced", () => !cluster.Managers.Metadata.IsAlive(broker));
     }
 
     private static void AwaitInSync(SimulatedCluster cluster, ModelPartition partition, int broker) =>

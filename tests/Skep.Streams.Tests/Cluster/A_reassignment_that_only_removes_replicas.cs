@@ -96,22 +96,6 @@ public sealed class A_reassignment_that_only_removes_replicas
         return partition;
     }
 
-    private static void StopInTurn(SimulatedCluster cluster, params int[] brokers)
-    {
-        foreach (int broker in brokers)
-        {
-            cluster[broker].Stop();
-            cluster.Until("it is fenced", () => !cluster.Managers.Metadata.IsAlive(broker));
-        }
-    }
-
-    private static void ReplaceLeadingManager(SimulatedCluster cluster)
-    {
-        SimulatedManagers.Manager previous = cluster.Managers.Leader;
-        previous.Process.Kill(isSilent: false);
-        cluster.Until("another manager leads", () => cluster.Managers.Leader != previous);
-    }
-
     private static string? ReassignUntilAManagerResponds(SimulatedCluster cluster, ModelPartition partition, params int[] target)
     {
         for (int attempt = 0; attempt < 100; attempt++)

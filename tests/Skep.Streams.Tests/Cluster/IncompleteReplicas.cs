@@ -87,4 +87,20 @@ internal static class IncompleteReplicas
         partition.Move(target);
         cluster.Until("it has moved", () => !partition.State.IsMoving && partition.State.Replicas.SequenceEqual(target), 30);
     }
+
+    public static void StopInTurn(SimulatedCluster cluster, params int[] brokers)
+    {
+        foreach (int broker in brokers)
+        {
+            cluster[broker].Stop();
+            cluster.Until("it is fenced", () => !cluster.Managers.Metadata.IsAlive(broker));
+        }
+    }
+
+    public static void ReplaceLeadingManager(SimulatedCluster cluster)
+    {
+        SimulatedManagers.Manager previous = cluster.Managers.Leader;
+        previous.Process.Kill(isSilent: false);
+        cluster.Until("another manager leads", () => cluster.Managers.Leader != previous);
+    }
 }

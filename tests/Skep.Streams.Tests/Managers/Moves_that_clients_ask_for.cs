@@ -28,7 +28,8 @@ public sealed class Moves_that_clients_ask_for
             StartFirstRecordsCheck = () =>
             {
                 _startedChecks++;
-                return (partition, target) => Task.FromResult(new FirstRecordsGuard(_reports).Refusal(_managers.State, partition, target));
+                var guard = new FirstRecordsGuard(_reports, isSteady: static _ => true);
+                return (partition, target) => Task.FromResult(guard.Refusal(_managers.State, partition, target));
             },
         };
     }

@@ -197,7 +197,7 @@ internal sealed class BrokerSession : IDisposable
         {
             var registration = new StartBroker { NodeId = nodeId, Start = start, ServedEpoch = known?.Record.ServedEpoch ?? 0 };
             await ConfirmAsync(start, from, to);
-            (_broker, _epoch) = await RegisterAsync(registration);
+            (_broker, _epoch) = await RegisterAsync(registration, known?.Record.Epoch);
         }
 
         _managers.Connect(_broker, _epoch, this);
@@ -229,13 +229,16 @@ internal sealed class BrokerSession : IDisposable
         }
     }
 
-    private async Task<(int Broker, long Epoch)> RegisterAsync(StartBroker registration)
+    private async Task<(int Broker, long Epoch)> RegisterAsync(StartBroker registration, long? epochBeforeConfirmation)
     {
         await _managers.SetInitialLevelAsync(registration.Start.Level, _ending.Token);
 
-        // The rules check this again when the command is applied, but only from the fourth feature level on.
-        Outcome outcome = StreamsRules.RefusalIfOutdated(_managers.Metadata, registration)
-            ?? await _managers.ProposeAsync(new StreamsCommand { StartBroker = registration }, _ending.Token);
+        // The rules refuse an overtaken registration only from the fourth feature level on. The served epoch would not show one here,
+        // because the command that raises it may be in flight.
+        long? epoch = _managers.Metadata.Brokers.Values.FirstOrDefault(b => b.NodeId == registration.NodeId)?.Record.Epoch;
+        Outcome outcome = epoch == epochBeforeConfirmation
+            ? await _managers.ProposeAsync(new StreamsCommand { StartBroker = registration }, _ending.Token)
+            : StreamsRules.Overtaken;
         outcome.ThrowIfRefused();
         return ((int)outcome.Number, outcome.Epoch);
     }

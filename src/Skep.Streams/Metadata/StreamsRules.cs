@@ -59,22 +59,17 @@ internal static class StreamsRules
         return (changes, outcome);
     }
 
-    /// <summary>Refuses a registration if its broker has served in a newer epoch since it confirmed it. Null otherwise.</summary>
-    public static Outcome? RefusalIfOutdated(StreamsMetadata now, StartBroker command)
-    {
-        long servedEpoch = now.Brokers.Values.FirstOrDefault(b => b.NodeId == command.NodeId)?.Record.ServedEpoch ?? 0;
-        return command.HasServedEpoch && command.ServedEpoch != servedEpoch
-            ? new Outcome(KafkaError.StaleBrokerEpoch, "a later registration of this broker has overtaken this one")
-            : null;
-    }
+    /// <summary>The refusal of a registration whose broker has registered again since it confirmed it.</summary>
+    public static Outcome Overtaken => new(KafkaError.StaleBrokerEpoch, "a later registration of this broker has overtaken this one");
 
     // What a broker reports of its own data decides whether it stays in sync, so that no broker leads with an empty directory. Where a
     // topic does not sync each batch, a restart may lose records that others rely on.
     private static Outcome Start(StreamsMetadata now, StartBroker command, long index, StreamsRecords changes)
     {
-        if (now.Level >= StreamsLevel.Fourth && RefusalIfOutdated(now, command) is { } refusal)
+        long servedEpoch = now.Brokers.Values.FirstOrDefault(b => b.NodeId == command.NodeId)?.Record.ServedEpoch ?? 0;
+        if (now.Level >= StreamsLevel.Fourth && command.HasServedEpoch && command.ServedEpoch != servedEpoch)
         {
-            return refusal;
+            return Overtaken;
         }
 
         // A data directory that has moved to another node brings its broker with it.

@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Skep.Streams.Metadata;
 using Skep.Streams.Replication;
 using Skep.V1;
@@ -23,7 +24,7 @@ public sealed class A_delayed_registration
         }
 
         BrokerRecord before = cluster.Managers.Metadata.Brokers[1].Record;
-        SendAndNeverRespond(cluster, outdated);
+        SendAndHoldConfirmation(cluster, outdated);
         cluster.Scheduler.Run(5);
 
         Assert.Equal(before, cluster.Managers.Metadata.Brokers[1].Record);
@@ -45,10 +46,39 @@ public sealed class A_delayed_registration
         Assert.Equal(1, partition.State.Leader);
     });
 
-    private static void SendAndNeverRespond(SimulatedCluster cluster, BrokerStart start)
+    [Fact]
+    public void Is_refused_before_the_upgrade_is_finalized_if_its_confirmation_arrives_as_the_next_one_begins_to_serve() =>
+        SimulatedCluster.ForSeeds(3, brokers: 2, cluster =>
+        {
+            ModelPartition partition = cluster.Create([1]);
+            partition.Write(5);
+            cluster.Managers.OfPreviousRelease.Add(cluster[2].Machine);
+            IncompleteReplicas.StopInTurn(cluster, 2);
+            cluster[2].Start();
+            cluster.Until("the level is that of 0.3.0", () => cluster.Managers.Metadata.Level == StreamsLevel.Third);
+            Broker before = cluster.Managers.Metadata.Brokers[1];
+            IncompleteReplicas.StopInTurn(cluster, 1);
+            Action confirm = SendAndHoldConfirmation(cluster, new BrokerStart(before.Start) { FolderEpoch = before.Record.Epoch });
+            cluster.Managers.CommitTime = TimeSpan.FromMilliseconds(200);
+
+            cluster[1].Start();
+            cluster.Until("it has registered", () => cluster.Managers.Metadata.Brokers[1].Record.Epoch > before.Record.Epoch);
+            cluster.Scheduler.Run(0.15);
+            Assert.False(cluster.Managers.Metadata.IsAlive(1));
+            confirm();
+            cluster.Scheduler.Run(10);
+
+            Assert.Equal(1, partition.State.Leader);
+            Assert.Empty(IncompleteReplicas.FindingsOf(cluster));
+        });
+
+    // Returns the action that sends the confirmation.
+    private static Action SendAndHoldConfirmation(SimulatedCluster cluster, BrokerStart start)
     {
         var forwarder = new SimulatedProcess(cluster.Scheduler, cluster[1].Machine);
         var managers = new StreamsManagers.StreamsManagersClient(cluster.Managers.Connect(forwarder, manager: 0));
-        forwarder.Run(() => _ = managers.Serve().RequestStream.WriteAsync(new BrokerMessage { Start = start }));
+        IClientStreamWriter<BrokerMessage> requests = managers.Serve().RequestStream;
+        forwarder.Run(() => _ = requests.WriteAsync(new BrokerMessage { Start = start }));
+        return () => forwarder.Run(() => _ = requests.WriteAsync(new BrokerMessage { StartConfirmed = true }));
     }
 }

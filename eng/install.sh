@@ -116,6 +116,7 @@ need_releases() {
 
 # use_current_sdk SOURCES: releases up to 0.3.0 require the SDK of .NET 10. They keep their language version and runtime with this one.
 use_current_sdk() {
+  grep -q '"version": "10\.' "$1/global.json" || return 0
   rm "$1/global.json"
   echo 'has_sdk() { true; }' >>"$1/eng/prepare.sh"
   echo '-p:LangVersion=14 -p:TreatWarningsAsErrors=false' >"$1/Directory.Build.rsp"

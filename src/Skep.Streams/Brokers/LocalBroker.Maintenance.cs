@@ -365,8 +365,10 @@ internal sealed partial class LocalBroker
         }
 
         // The managers let other replicas be removed after a report with metadata, so it must have the current faults of first records.
+        // They are listed after the unchecked logs, so that a log that gets such a fault meanwhile is in one of the lists.
         _isReportDue = false;
         bool lacksMetadata = ReferenceEquals(Metadata, StreamsMetadata.Empty);
+        UncheckedLog[] uncheckedLogs = [.. ListUncheckedLogs()];
         NoteMissingFirstRecords();
 
         _reported = (Faults.Version, Now);
@@ -388,6 +390,7 @@ internal sealed partial class LocalBroker
         report.LogEnds.AddRange(ListUnassignedLogs());
         report.HighWatermarks.AddRange(ListHighWatermarks());
         report.CoveredLogs.AddRange(ListCoveredLogs());
+        report.UncheckedLogs.AddRange(uncheckedLogs);
         Managers.Send(new BrokerMessage { Disk = report });
     }
 

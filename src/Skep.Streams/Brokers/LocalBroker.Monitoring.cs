@@ -42,6 +42,18 @@ internal sealed partial class LocalBroker
             LeaderEpochs = { topic.Select(static log => log.Epoch!.Value) },
         });
 
+    // Also those that it follows, so that the managers know of them as soon as it is elected.
+    private IEnumerable<UncheckedLog> ListUncheckedLogs()
+    {
+        foreach ((PartitionId id, Replica replica) in _replicas)
+        {
+            if (replica.ComparedFollowers is { } compared)
+            {
+                yield return new UncheckedLog { Partition = Key(id), Compared = { compared } };
+            }
+        }
+    }
+
     // On another thread, because it reads from the disk.
     void IManagersListener.OnReadLatest(ReadLatest request) => _ = Task.Run(() =>
     {

@@ -53,6 +53,23 @@ internal sealed partial class Replica
         }
     }
 
+    /// <summary>The followers that have no records before this log's unchecked start; null if it is checked, or one has some.</summary>
+    public int[]? ComparedFollowers
+    {
+        get
+        {
+            lock (_log.Gate)
+            {
+                if (!_log.IsStartUnchecked || _log.EarlierStart is not null)
+                {
+                    return null;
+                }
+
+                return _leader is null ? [] : [.. _knownStarts!.Keys];
+            }
+        }
+    }
+
     // Whether this log is discarded if the leader's starts earlier.
     private bool MayCopyAgain => _log.IsStartUncertain || _comparesStart;
 
@@ -83,9 +100,7 @@ internal sealed partial class Replica
 
         foreach (int replica in state.Before)
         {
-            bool isAwaited = replica != state.Leader && !_followerStarts.ContainsKey(replica)
-                && StandingOf(replica) is BrokerStanding.Active or BrokerStanding.Drained;
-            if (isAwaited || MayHaveMore(state, replica, request))
+            if (AwaitsFirstFetch(state, replica) || MayHaveMore(state, replica, request))
             {
                 return true;
             }
@@ -93,6 +108,15 @@ internal sealed partial class Replica
 
         return false;
     }
+
+    // A lost broker may still return with the records. While it stays a replica, writes need not wait for that.
+    private bool AwaitsFirstFetch(PartitionState state, int replica) =>
+        replica != state.Leader && !_followerStarts.ContainsKey(replica) && StandingOf(replica) switch
+        {
+            BrokerStanding.Removed => false,
+            BrokerStanding.Lost => !state.Target.Contains(replica),
+            _ => true,
+        };
 
     // Their progress was counted under the previous state, in which their joining may not have ended a move.
     private void RecheckJoiningFollowers(PartitionState state)

@@ -23,6 +23,7 @@ internal sealed class BrokerReports
             LacksMetadata = disk.LacksMetadata,
             CoveredLogs = [.. disk.CoveredLogs.SelectMany(static topic =>
                 topic.Indexes.Zip(topic.LeaderEpochs, (index, epoch) => (new PartitionId(Wire.Id(topic.Topic), index), epoch)))],
+            UncheckedLogs = disk.UncheckedLogs.ToLookup(static log => new PartitionId(Wire.Id(log.Partition.Topic), log.Partition.Index)),
         };
     }
 
@@ -48,6 +49,10 @@ internal sealed class BrokerReports
     /// <summary>Whether a broker's latest report says that it has no records before the start of this epoch's leader.</summary>
     public bool IsCoveredByLeader(int broker, PartitionId partition, int leaderEpoch) =>
         _reports.GetValueOrDefault(broker)?.CoveredLogs.Contains((partition, leaderEpoch)) == true;
+
+    /// <summary>Whether a leader's latest report says that it may lack its first records, and that a follower may have them.</summary>
+    public bool IsUncompared(int leader, PartitionId partition, int follower) =>
+        _reports.GetValueOrDefault(leader)?.UncheckedLogs[partition].Any(log => !log.Compared.Contains(follower)) == true;
 
     /// <summary>The brokers that a live broker cannot connect to.</summary>
     public HashSet<int> Unreachable(StreamsMetadata metadata) =>
@@ -219,5 +224,7 @@ internal sealed class BrokerReports
         public bool LacksMetadata { get; init; }
 
         public HashSet<(PartitionId Partition, int LeaderEpoch)> CoveredLogs { get; init; } = [];
+
+        public required ILookup<PartitionId, UncheckedLog> UncheckedLogs { get; init; }
     }
 }

@@ -332,7 +332,7 @@ internal sealed class BrokerSession : IDisposable
         var partition = new PartitionId(Wire.Id(change.Topic), change.Index);
         StreamsMetadata metadata = _managers.Metadata;
         bool isCurrent = metadata.StateOf(partition)?.Version == change.Version;
-        InSyncChange? allowed = isCurrent ? _managers.Mover.UnderOldLeader.Restrict(metadata, partition, change) : null;
+        InSyncChange? allowed = isCurrent ? _managers.Mover.StartComparison.Restrict(metadata, partition, change) : null;
         if (allowed is not null && _proposing.TryAdd(partition, true))
         {
             await ProposeAsync(new StreamsCommand { InSync = allowed });

@@ -14,7 +14,7 @@ namespace Skep.Streams.Managers;
 /// The partition's leader holds back a move that copies its log. One that only removes replicas may end without the leader, so it needs
 /// the current reports of the remaining brokers.
 /// </remarks>
-internal sealed class FirstRecordsGuard(BrokerReports reports, OldLeaderGuard underOldLeader)
+internal sealed class FirstRecordsGuard(BrokerReports reports, StartComparisonGuard startComparison)
 {
     /// <summary>The response to an operator who asks for such a move, or for one that may be; null for any other.</summary>
     public Outcome? Refusal(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
@@ -27,7 +27,7 @@ internal sealed class FirstRecordsGuard(BrokerReports reports, OldLeaderGuard un
                     + $"keep broker {fault.Peer}, and remove broker {broker} first");
         }
 
-        if (underOldLeader.Refusal(now, partition, target) is { } refusal)
+        if (startComparison.Refusal(now, partition, target) is { } refusal)
         {
             return refusal;
         }
@@ -60,12 +60,12 @@ internal sealed class FirstRecordsGuard(BrokerReports reports, OldLeaderGuard un
 
     /// <summary>Whether the report of a live broker is needed to decide about the move.</summary>
     public bool AwaitsReport(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target) =>
-        AwaitedBroker(now, partition, target) is not null || underOldLeader.AwaitsReport(now, partition, target);
+        AwaitedBroker(now, partition, target) is not null || startComparison.AwaitsReport(now, partition, target);
 
     /// <summary>Whether the records may be lost if the move in progress got this target.</summary>
     public bool WouldLoseRecords(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
     {
-        if (underOldLeader.Refusal(now, partition, target) is not null)
+        if (startComparison.Refusal(now, partition, target) is not null)
         {
             return true;
         }
@@ -88,13 +88,22 @@ internal sealed class FirstRecordsGuard(BrokerReports reports, OldLeaderGuard un
         ImmutableArray<int> staying = state.IsMoving
             ? state.Target
             : [.. state.Replicas.Where(broker => now.Brokers.GetValueOrDefault(broker)?.Standing == BrokerStanding.Active)];
-        return underOldLeader.WhyKept(now, partition, staying) ?? LastUpgradedReplicas.WhyKept(now, state, staying);
+        return startComparison.WhyKept(now, partition, staying) ?? LastUpgradedReplicas.WhyKept(now, state, staying);
     }
 
-    private int? AwaitedBroker(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target) =>
-        OnlyRemoves(now, partition, target)
-            ? target.Where(broker => now.IsAlive(broker) && !reports.HasCurrentReport(now, broker)).Cast<int?>().FirstOrDefault()
-            : null;
+    private int? AwaitedBroker(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
+    {
+        if (!OnlyRemoves(now, partition, target))
+        {
+            return null;
+        }
+
+        // Only the leader's report says which of the original followers it has yet to compare.
+        PartitionState state = now.StateOf(partition)!;
+        bool dropsFollower = (state.IsMoving ? state.Before : state.Replicas).Except(target).Any(broker => broker != state.Leader);
+        IEnumerable<int> reporters = dropsFollower ? target.Append(state.Leader) : target;
+        return reporters.Where(broker => now.IsAlive(broker) && !reports.HasCurrentReport(now, broker)).Cast<int?>().FirstOrDefault();
+    }
 
     // A new replica that is still catching up does not count: nothing depends on it yet.
     private static bool OnlyRemoves(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)

@@ -26,9 +26,9 @@ internal sealed partial class PartitionMover(
     private bool _isBalanced;
     private bool _isActing;
 
-    public OldLeaderGuard UnderOldLeader => field ??= new OldLeaderGuard(reports);
+    public StartComparisonGuard StartComparison => field ??= new StartComparisonGuard(reports);
 
-    public FirstRecordsGuard FirstRecords => field ??= new FirstRecordsGuard(reports, UnderOldLeader);
+    public FirstRecordsGuard FirstRecords => field ??= new FirstRecordsGuard(reports, StartComparison);
 
     /// <summary>Resets the state after a leader change.</summary>
     public void Clear()
@@ -102,7 +102,7 @@ internal sealed partial class PartitionMover(
                 Dictionary<PartitionId, long> sizes = Sizes();
                 commands.AddRange(Balancer.Next(
                     metadata, views, p => sizes.GetValueOrDefault(p), (p, target) => FirstRecords.WouldLoseRecords(metadata, p, target),
-                    (p, broker) => UnderOldLeader.RecordsThatLeaderLacks(metadata, p, broker)));
+                    (p, broker) => StartComparison.RecordsThatLeaderLacks(metadata, p, broker)));
                 _isBalanced = commands.Count == 0;
             }
 

@@ -226,19 +226,6 @@ public sealed class A_leader_without_its_first_records
     });
 
     [Fact]
-    public void Lets_a_move_replace_a_lost_broker_that_it_has_never_heard_from() => SimulatedCluster.ForSeeds(3, 4, cluster =>
-    {
-        ModelPartition partition = cluster.Create([1, 2, 3]);
-        partition.Write(40);
-        cluster.Scheduler.Run(1);
-        UpgradeWithBroker3AsLeader(cluster, partition, incomplete: [1, 2, 3], static log => SetStart(log, FirstKept), followers: [2]);
-
-        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Lost;
-
-        Move(cluster, partition, 2, 3, 4);
-    });
-
-    [Fact]
     public void Keeps_the_lost_broker_that_has_them_also_after_a_restart() => SimulatedCluster.ForSeeds(5, 4, cluster =>
     {
         ModelPartition partition = Upgraded(cluster, incomplete: [2, 3]);

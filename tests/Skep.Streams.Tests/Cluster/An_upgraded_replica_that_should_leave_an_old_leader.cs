@@ -12,8 +12,8 @@ namespace Skep.Streams.Tests.Cluster;
 [Slow]
 public sealed class An_upgraded_replica_that_should_leave_an_old_leader
 {
-    private const string AdviceWhileDown = "Start broker 1 before you upgrade another broker. If it cannot be started, remove its node "
-        + "or upgrade broker 3: either gives up any records that only it has.";
+    private const string AdviceWhileDown =
+        "Start broker 1. If it cannot be started, remove its node, which gives up any records that only it has.";
 
     [Fact]
     public void Cannot_be_reassigned_while_only_it_has_the_first_records() => SimulatedCluster.ForSeeds(3, 3, cluster =>
@@ -88,14 +88,21 @@ public sealed class An_upgraded_replica_that_should_leave_an_old_leader
     });
 
     [Fact]
-    public void Keeps_its_records_if_started_before_the_next_upgrade_as_the_status_advises() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    public void Is_still_not_replaced_after_the_upgrade_of_a_leader_that_may_lack_records() => SimulatedCluster.ForSeeds(3, 3, cluster =>
     {
-        ModelPartition partition = Written(cluster);
-        cluster[1].Kill();
-        cluster.Until("broker 3 leads", () => partition.State.Leader == 3, 20);
-        SetStartOfBroker3(cluster, partition, FirstKept);
-        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Lost;
+        ModelPartition partition = LostUnderIncompleteLeader(cluster);
+
+        UpgradeBroker3(cluster, partition);
         cluster.Scheduler.Run(60);
+
+        Assert.Equal([1, 3], partition.State.Replicas.Order());
+        Assert.Contains(FindingsOf(cluster), static text => text.EndsWith(AdviceWhileDown, StringComparison.Ordinal));
+    });
+
+    [Fact]
+    public void Keeps_its_records_if_started_as_the_status_advises() => SimulatedCluster.ForSeeds(3, 3, cluster =>
+    {
+        ModelPartition partition = LostUnderIncompleteLeader(cluster);
 
         cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Active;
         A_follower_without_its_first_records.StartUpgraded(cluster[1]);
@@ -176,7 +183,7 @@ public sealed class An_upgraded_replica_that_should_leave_an_old_leader
         A_follower_without_its_first_records.StartUpgraded(cluster[1], partitions.Length);
         cluster.Scheduler.Run(7);
 
-        OldLeaderGuard guard = cluster.Managers.Leader.Service.Mover.UnderOldLeader;
+        StartComparisonGuard guard = cluster.Managers.Leader.Service.Mover.StartComparison;
         Assert.Equal(BrokerFaults.MaxLeaderLacksFirstRecords, cluster[1].Broker!.Faults.List().Count);
         Assert.Equal(partitions[1..], partitions.Where(p => guard.Refusal(cluster.Managers.Metadata, p.Id, [3]) is not null));
     });
@@ -265,7 +272,7 @@ public sealed class An_upgraded_replica_that_should_leave_an_old_leader
 
         var bothJoin = new V1.InSyncChange { InSync = { ((int[])[3, 4, 2]).Select(static id => new V1.BrokerEpoch { Broker = id }) } };
         V1.InSyncChange? allowed =
-            cluster.Managers.Leader.Service.Mover.UnderOldLeader.Restrict(cluster.Managers.Metadata, partition.Id, bothJoin);
+            cluster.Managers.Leader.Service.Mover.StartComparison.Restrict(cluster.Managers.Metadata, partition.Id, bothJoin);
         Assert.Equal([3, 4], allowed!.InSync.Select(static member => member.Broker));
 
         // Either may catch up first.
@@ -302,6 +309,17 @@ public sealed class An_upgraded_replica_that_should_leave_an_old_leader
         cluster.Until("it is drained", () => !partition.State.Replicas.Contains(1), 120);
         Assert.Contains(partition.State.Replicas, broker => LogOf(cluster[broker], partition).Start == 0);
     });
+
+    private static ModelPartition LostUnderIncompleteLeader(SimulatedCluster cluster)
+    {
+        ModelPartition partition = Written(cluster);
+        cluster[1].Kill();
+        cluster.Until("broker 3 leads", () => partition.State.Leader == 3, 20);
+        SetStartOfBroker3(cluster, partition, FirstKept);
+        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Lost;
+        cluster.Scheduler.Run(60);
+        return partition;
+    }
 
     private static void StartStalledMove(SimulatedCluster cluster, ModelPartition partition)
     {

@@ -28,7 +28,7 @@ public sealed class Moves_that_clients_ask_for
             StartFirstRecordsCheck = () =>
             {
                 _startedChecks++;
-                var guard = new FirstRecordsGuard(_reports, new OldLeaderGuard(_reports));
+                var guard = new FirstRecordsGuard(_reports, new StartComparisonGuard(_reports));
                 return (partition, target) => Task.FromResult(guard.Refusal(_managers.State, partition, target));
             },
         };

@@ -16,18 +16,29 @@ internal enum KeptRecords
 }
 
 /// <summary>
-/// Keeps an upgraded replica under a leader of 0.3.0, which may lack its first records without knowing it. The replica may leave once it
-/// has reported, for the current leader epoch, that it has no records before that leader's start.
+/// Keeps a replica until its start has been compared with that of a leader that Skep 0.3.0 may have left without its first records. An
+/// upgraded leader reports the comparison. Under one of 0.3.0, an upgraded follower does, for the current leader epoch.
 /// </summary>
-internal sealed class OldLeaderGuard(BrokerReports reports)
+internal sealed class StartComparisonGuard(BrokerReports reports)
 {
     /// <summary>Whether a replica has records that its leader would not copy to a new one.</summary>
     public KeptRecords RecordsThatLeaderLacks(StreamsMetadata now, PartitionId partition, int broker)
     {
-        // Followers adopt the start of a leader of 0.2.0, and cannot compare it while the partition is idle.
-        if (now.StateOf(partition) is not { } state || !StreamsLevel.IsSecondOrThird(now, state.Leader)
-            || StreamsLevel.IsBelowFourth(now, broker)
+        if (now.StateOf(partition) is not { } state || broker == state.Leader
             || now.Brokers.GetValueOrDefault(broker) is null or { Standing: BrokerStanding.Removed })
+        {
+            return KeptRecords.None;
+        }
+
+        // A replica that a move has added has only what it copied from a leader.
+        bool isNew = state.IsMoving && !state.Before.Contains(broker);
+        if (!StreamsLevel.IsBelowFourth(now, state.Leader))
+        {
+            return !isNew && reports.IsUncompared(state.Leader, partition, broker) ? KeptRecords.Unknown : KeptRecords.None;
+        }
+
+        // Followers adopt the start of a leader of 0.2.0, and cannot compare it while the partition is idle.
+        if (!StreamsLevel.IsSecondOrThird(now, state.Leader) || StreamsLevel.IsBelowFourth(now, broker))
         {
             return KeptRecords.None;
         }
@@ -37,8 +48,6 @@ internal sealed class OldLeaderGuard(BrokerReports reports)
             return KeptRecords.Present;
         }
 
-        // A replica that a move has added has only what it copied from a leader.
-        bool isNew = state.IsMoving && !state.Before.Contains(broker);
         return isNew || reports.IsCoveredByLeader(broker, partition, state.LeaderEpoch) ? KeptRecords.None : KeptRecords.Unknown;
     }
 
@@ -57,13 +66,20 @@ internal sealed class OldLeaderGuard(BrokerReports reports)
     }
 
     /// <summary>A sentence for the finding of an unhealthy partition, if a replica stays that would otherwise be replaced.</summary>
-    public string? WhyKept(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target) =>
-        FindNeeded(now, partition, target) is var (kept, _)
-            ? $"The replica on broker {kept} is not replaced, because the leader runs a release before Skep 0.4 and may lack the "
-                + $"first records. {Advice(now, partition, kept)}"
-            : null;
+    public string? WhyKept(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
+    {
+        if (FindNeeded(now, partition, target) is not var (kept, _))
+        {
+            return null;
+        }
 
-    /// <summary>Whether the decision about the move needs the next report of a replica that is in sync.</summary>
+        string reason = StreamsLevel.IsBelowFourth(now, now.StateOf(partition)!.Leader)
+            ? "the leader runs a release before Skep 0.4 and may lack the first records"
+            : "Skep 0.3 may have left the leader without the first records, and their logs have not been compared";
+        return $"The replica on broker {kept} is not replaced, because {reason}. {Advice(now, partition, kept)}";
+    }
+
+    /// <summary>Whether the decision about the move needs the next report about a replica that is in sync.</summary>
     public bool AwaitsReport(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target) =>
         FindNeeded(now, partition, target) is (var broker, KeptRecords.Unknown) && now.StateOf(partition)!.InSync.Contains(broker);
 
@@ -89,14 +105,18 @@ internal sealed class OldLeaderGuard(BrokerReports reports)
         return changesNothing ? null : restricted;
     }
 
-    // Under an upgraded leader, a replica that stays down is replaced in the end.
     private static string Advice(StreamsMetadata now, PartitionId partition, int kept)
     {
+        const string GiveUp = "remove its node, which gives up any records that only it has.";
         int leader = now.StateOf(partition)!.Leader;
-        return now.IsAlive(kept)
+        if (!now.IsAlive(kept))
+        {
+            return $"Start broker {kept}. If it cannot be started, {GiveUp}";
+        }
+
+        return StreamsLevel.IsBelowFourth(now, leader)
             ? $"Upgrade broker {leader} first."
-            : $"Start broker {kept} before you upgrade another broker. If it cannot be started, remove its node or upgrade broker "
-                + $"{leader}: either gives up any records that only it has.";
+            : $"Let broker {kept} reach broker {leader}, or {GiveUp}";
     }
 
     // The first replica that a move drops, and that must stay.

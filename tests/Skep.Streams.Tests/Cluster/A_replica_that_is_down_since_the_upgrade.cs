@@ -1,0 +1,165 @@
+using static Skep.Streams.Tests.Cluster.IncompleteReplicas;
+using BrokerStanding = Skep.V1.BrokerStanding;
+
+namespace Skep.Streams.Tests.Cluster;
+
+/// <summary>Skep 0.3.0 left the first records only on broker 1, which has not started since, so that no other broker knows it.</summary>
+[Slow]
+public sealed class A_replica_that_is_down_since_the_upgrade
+{
+    private const string Advice = "Start broker 1. If it cannot be started, remove its node, which gives up any records that only it has.";
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Is_not_replaced_and_keeps_the_records_if_started_as_the_status_advises(bool othersRestart) =>
+        SimulatedCluster.ForSeeds(3, 4, cluster =>
+        {
+            ModelPartition partition = Lost(cluster);
+            if (othersRestart)
+            {
+                ReplaceLeadingManager(cluster);
+                StopInTurn(cluster, 3, 2);
+                cluster[2].Start();
+                cluster[3].Start();
+            }
+
+            cluster.Scheduler.Run(60);
+            partition.Write(3);
+            Assert.Equal([1, 2, 3], partition.State.Replicas.Order());
+            Assert.Contains(FindingsOf(cluster), static text => text.EndsWith($"not been compared. {Advice}", StringComparison.Ordinal));
+
+            StartBroker1(cluster);
+
+            Assert.Equal("broker 1 has them", AwaitReport(cluster, partition.State.Leader).Detail);
+            Assert.Equal(0, LogOf(cluster[1], partition).Start);
+        });
+
+    [Theory]
+    [InlineData(new[] { 3, 2 })]
+    [InlineData(new[] { 3, 2, 4 })]
+    public void Cannot_be_reassigned_away(int[] target) => SimulatedCluster.ForSeeds(3, 4, cluster =>
+    {
+        ModelPartition partition = Down(cluster);
+
+        Assert.Equal(
+            $"broker 1 has not reported whether it has records that the leader lacks. {Advice}", Reassign(cluster, partition, target));
+    });
+
+    [Fact]
+    public void Cannot_be_removed_together_with_a_leader_that_has_not_reported_to_a_new_leading_manager() =>
+        SimulatedCluster.ForSeeds(3, 4, cluster =>
+        {
+            ModelPartition partition = Down(cluster);
+            cluster[3].Process.Freeze();
+            ReplaceLeadingManager(cluster);
+            cluster.Until("broker 2 has reported", () => cluster.Managers.Leader.Service.Reports.FaultsOf(2) is not null);
+
+            Assert.NotNull(cluster.Managers.Leader.Service.Mover.FirstRecords.Refusal(cluster.Managers.Metadata, partition.Id, [2]));
+        });
+
+    [Fact]
+    public void Cannot_be_reassigned_away_while_it_cannot_reach_the_leader() => SimulatedCluster.ForSeeds(3, 4, cluster =>
+    {
+        ModelPartition partition = Down(cluster);
+        cluster.Network.Block(cluster[1].Machine, cluster[3].Machine);
+        StartBroker1(cluster);
+        cluster.Scheduler.Run(10);
+
+        Assert.Contains("Let broker 1 reach broker 3, or remove", Reassign(cluster, partition, 3, 2), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public void Holds_back_a_move_that_the_managers_have_not_checked() => SimulatedCluster.ForSeeds(3, 4, cluster =>
+    {
+        ModelPartition partition = Lost(cluster);
+
+        partition.Move(3, 2, 4);
+        cluster.Scheduler.Run(20);
+        ReplaceLeadingManager(cluster);
+        cluster.Scheduler.Run(20);
+        partition.Write(3);
+        Assert.Contains(1, partition.State.Replicas);
+
+        StartBroker1(cluster);
+        cluster.Until("it has moved", () => !partition.State.IsMoving, 30);
+        Assert.Equal(0, LogOf(cluster[4], partition).Start);
+    });
+
+    [Fact]
+    public void Does_not_keep_another_replica_from_being_replaced_for_writes() => SimulatedCluster.ForSeeds(3, 4, cluster =>
+    {
+        ModelPartition partition = Lost(cluster);
+        cluster[2].Kill();
+
+        cluster.Managers.Standings[cluster[2].Machine] = BrokerStanding.Lost;
+
+        cluster.Until("broker 4 is in sync", () => partition.State.InSync.Contains(4), 60);
+        partition.Write(3);
+        Assert.Contains(1, partition.State.Replicas);
+    });
+
+    [Fact]
+    public void Does_not_delay_the_replacement_in_partitions_that_have_deleted_nothing() => SimulatedCluster.ForSeeds(3, 4, cluster =>
+    {
+        cluster.Managers.Standings[cluster[4].Machine] = BrokerStanding.Drained; // so that the balancer moves nothing yet
+        ModelPartition[] partitions = [.. Enumerable.Range(0, 10).Select(_ => cluster.Create([3, 2, 1]))];
+        Array.ForEach(partitions, static partition => partition.Write(FirstKept + 1));
+        cluster.Scheduler.Run(1);
+        void SetStarts(SimulatedBroker broker) => Array.ForEach(partitions[..5], p => SetStart(LogOf(broker, p), FirstKept));
+        cluster[2].Process.Run(() => SetStarts(cluster[2]));
+        UpgradeWithBroker3AsLeader(cluster, partitions[0], incomplete: [3], _ => SetStarts(cluster[3]), followers: [2]);
+
+        cluster.Managers.Standings[cluster[4].Machine] = BrokerStanding.Active;
+        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Lost;
+        cluster.Scheduler.Run(60);
+
+        Assert.Equal(partitions[..5], partitions.Where(static partition => partition.State.Replicas.Contains(1)));
+    });
+
+    [Fact]
+    public void Is_replaced_after_the_removal_of_its_node() => SimulatedCluster.ForSeeds(3, 4, cluster =>
+    {
+        ModelPartition partition = Lost(cluster);
+
+        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Removed;
+
+        AwaitReplacement(cluster, partition);
+    });
+
+    [Fact]
+    public void Is_replaced_after_the_next_deletion() => SimulatedCluster.ForSeeds(3, 4, cluster =>
+    {
+        ModelPartition partition = Lost(cluster);
+
+        partition.AtALeader(static leader => leader.Delete(FirstKept + 1));
+
+        AwaitReplacement(cluster, partition);
+    });
+
+    private static ModelPartition Down(SimulatedCluster cluster)
+    {
+        ModelPartition partition = cluster.Create([1, 2, 3]);
+        partition.Write(40);
+        cluster.Scheduler.Run(1);
+        UpgradeWithBroker3AsLeader(cluster, partition, incomplete: [2, 3], static log => SetStart(log, FirstKept), followers: [2]);
+        return partition;
+    }
+
+    private static ModelPartition Lost(SimulatedCluster cluster)
+    {
+        ModelPartition partition = Down(cluster);
+        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Lost;
+        cluster.Until("it is lost", () => cluster.Managers.Metadata.Brokers[1].Standing == BrokerStanding.Lost);
+        return partition;
+    }
+
+    private static void StartBroker1(SimulatedCluster cluster)
+    {
+        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Active;
+        A_follower_without_its_first_records.StartUpgraded(cluster[1]);
+    }
+
+    private static void AwaitReplacement(SimulatedCluster cluster, ModelPartition partition) =>
+        cluster.Until("it is replaced", () => partition.State.Replicas.Order().SequenceEqual([2, 3, 4]), 60);
+}

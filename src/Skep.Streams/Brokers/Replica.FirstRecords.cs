@@ -53,14 +53,14 @@ internal sealed partial class Replica
         }
     }
 
-    /// <summary>The followers that have no records before this log's unchecked start; null if it is checked, or one has some.</summary>
+    /// <summary>The followers whose start is known; null unless another one may have records that no known replica has.</summary>
     public int[]? ComparedFollowers
     {
         get
         {
             lock (_log.Gate)
             {
-                if (!_log.IsStartUnchecked || _log.EarlierStart is not null)
+                if (!_log.IsStartUnchecked || _log.EarlierStart?.Start == 0)
                 {
                     return null;
                 }
@@ -109,7 +109,7 @@ internal sealed partial class Replica
         return false;
     }
 
-    // A lost broker may still return with the records. While it stays a replica, writes need not wait for that.
+    // A lost broker may still return with the records. While the move's target includes it, new replicas need not wait.
     private bool AwaitsFirstFetch(PartitionState state, int replica) =>
         replica != state.Leader && !_followerStarts.ContainsKey(replica) && StandingOf(replica) switch
         {

@@ -47,7 +47,8 @@ internal sealed partial class Balancer
 
                 if (state.IsMoving)
                 {
-                    Charge(place, state.Target.Where(t => !state.InSync.Contains(t)));
+                    // A lost broker copies nothing, and a move may wait for it indefinitely.
+                    Charge(place, state.Target.Where(t => !state.InSync.Contains(t) && StandingOf(t) != BrokerStanding.Lost));
                 }
             }
         }

@@ -85,9 +85,10 @@ internal sealed class FirstRecordsGuard(BrokerReports reports, StartComparisonGu
     public string? WhyKept(StreamsMetadata now, PartitionId partition)
     {
         PartitionState state = now.StateOf(partition)!;
+        BrokerStanding? StandingOf(int broker) => now.Brokers.GetValueOrDefault(broker)?.Standing;
         ImmutableArray<int> staying = state.IsMoving
-            ? state.Target
-            : [.. state.Replicas.Where(broker => now.Brokers.GetValueOrDefault(broker)?.Standing == BrokerStanding.Active)];
+            ? [.. state.Target.Where(broker => StandingOf(broker) != BrokerStanding.Lost)]
+            : [.. state.Replicas.Where(broker => StandingOf(broker) == BrokerStanding.Active)];
         return startComparison.WhyKept(now, partition, staying) ?? LastUpgradedReplicas.WhyKept(now, state, staying);
     }
 

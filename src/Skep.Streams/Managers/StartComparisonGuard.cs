@@ -51,6 +51,11 @@ internal sealed class StartComparisonGuard(BrokerReports reports)
         return isNew || reports.IsCoveredByLeader(broker, partition, state.LeaderEpoch) ? KeptRecords.None : KeptRecords.Unknown;
     }
 
+    /// <summary>Whether a broker has a replica that may have such records.</summary>
+    public bool HasUncomparedReplica(StreamsMetadata now, int broker) => now.Topics.Values.Any(topic => topic.Partitions.Index().Any(
+        partition => partition.Item.Replicas.Contains(broker)
+            && RecordsThatLeaderLacks(now, new PartitionId(topic.Id, partition.Index), broker) == KeptRecords.Unknown));
+
     /// <summary>The response to an operator who asks for a move that drops a replica which must stay; null for any other.</summary>
     public Outcome? Refusal(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
     {

@@ -34,6 +34,9 @@ internal sealed class StreamsFindings(
     /// <summary>Why a replica of a partition that should leave it does not; null if there is no such replica.</summary>
     public Func<StreamsMetadata, PartitionId, string?> WhyKept { get; init; } = static (_, _) => null;
 
+    /// <summary>Whether a broker has a replica that is kept until it has been compared with its leader.</summary>
+    public Func<StreamsMetadata, int, bool> HasUncomparedReplica { get; init; } = static (_, _) => false;
+
     /// <summary>The counts of the whole cluster, and a few findings of each kind.</summary>
     public StreamsStatus OfCluster()
     {
@@ -166,6 +169,11 @@ internal sealed class StreamsFindings(
         if (IsHolderOfFirstRecords(broker.Id))
         {
             advice += " Other replicas lack records that it has: removing its node gives them up, unless another broker has them too.";
+        }
+        else if (HasUncomparedReplica(metadata, broker.Id))
+        {
+            advice += " Some of its partitions are not moved, because Skep 0.3 may have left their first records only on this broker: "
+                + "removing its node gives up any such records.";
         }
 
         return $"Broker {NameOf(broker)} does not respond{lost}. {advice} If the node is permanently gone, remove it: "

@@ -47,6 +47,17 @@ public sealed class A_replica_that_is_down_since_the_upgrade
     });
 
     [Fact]
+    public void Cannot_be_reassigned_away_if_another_follower_has_only_some_of_the_records() => SimulatedCluster.ForSeeds(3, 4, cluster =>
+    {
+        ModelPartition partition = Written(cluster);
+        cluster[2].Process.Run(() => SetStart(LogOf(cluster[2], partition), FirstKept / 2));
+        UpgradeWithBroker3AsLeader(cluster, partition, incomplete: [3], static log => SetStart(log, FirstKept), followers: [2]);
+        Assert.Equal("broker 2 has them", AwaitReport(cluster, 3).Detail);
+
+        Assert.EndsWith(Advice, Reassign(cluster, partition, 2, 3), StringComparison.Ordinal);
+    });
+
+    [Fact]
     public void Cannot_be_removed_together_with_a_leader_that_has_not_reported_to_a_new_leading_manager() =>
         SimulatedCluster.ForSeeds(3, 4, cluster =>
         {
@@ -92,17 +103,20 @@ public sealed class A_replica_that_is_down_since_the_upgrade
         ModelPartition partition = Lost(cluster);
         cluster[2].Kill();
 
-        cluster.Managers.Standings[cluster[2].Machine] = BrokerStanding.Lost;
+        SetStandings(cluster, BrokerStanding.Lost, 2);
 
         cluster.Until("broker 4 is in sync", () => partition.State.InSync.Contains(4), 60);
         partition.Write(3);
         Assert.Contains(1, partition.State.Replicas);
+        Assert.Contains(FindingsOf(cluster), static text => text.EndsWith(Advice, StringComparison.Ordinal));
     });
 
-    [Fact]
-    public void Does_not_delay_the_replacement_in_partitions_that_have_deleted_nothing() => SimulatedCluster.ForSeeds(3, 4, cluster =>
+    [Theory]
+    [InlineData(BrokerStanding.Active)]
+    [InlineData(BrokerStanding.Drained)]
+    public void Does_not_delay_moves_of_partitions_that_start_at_0(BrokerStanding ofBroker2) => SimulatedCluster.ForSeeds(3, 5, cluster =>
     {
-        cluster.Managers.Standings[cluster[4].Machine] = BrokerStanding.Drained; // so that the balancer moves nothing yet
+        SetStandings(cluster, BrokerStanding.Drained, 4, 5); // so that the balancer moves nothing yet
         ModelPartition[] partitions = [.. Enumerable.Range(0, 10).Select(_ => cluster.Create([3, 2, 1]))];
         Array.ForEach(partitions, static partition => partition.Write(FirstKept + 1));
         cluster.Scheduler.Run(1);
@@ -110,11 +124,13 @@ public sealed class A_replica_that_is_down_since_the_upgrade
         cluster[2].Process.Run(() => SetStarts(cluster[2]));
         UpgradeWithBroker3AsLeader(cluster, partitions[0], incomplete: [3], _ => SetStarts(cluster[3]), followers: [2]);
 
-        cluster.Managers.Standings[cluster[4].Machine] = BrokerStanding.Active;
-        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Lost;
+        SetStandings(cluster, BrokerStanding.Active, 4, 5);
+        SetStandings(cluster, BrokerStanding.Lost, 1);
+        SetStandings(cluster, ofBroker2, 2);
         cluster.Scheduler.Run(60);
 
         Assert.Equal(partitions[..5], partitions.Where(static partition => partition.State.Replicas.Contains(1)));
+        Assert.Contains(FindingsOf(cluster), static text => text.Contains("its partitions are not moved", StringComparison.Ordinal));
     });
 
     [Fact]
@@ -122,7 +138,7 @@ public sealed class A_replica_that_is_down_since_the_upgrade
     {
         ModelPartition partition = Lost(cluster);
 
-        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Removed;
+        SetStandings(cluster, BrokerStanding.Removed, 1);
 
         AwaitReplacement(cluster, partition);
     });
@@ -137,11 +153,17 @@ public sealed class A_replica_that_is_down_since_the_upgrade
         AwaitReplacement(cluster, partition);
     });
 
-    private static ModelPartition Down(SimulatedCluster cluster)
+    private static ModelPartition Written(SimulatedCluster cluster)
     {
         ModelPartition partition = cluster.Create([1, 2, 3]);
         partition.Write(40);
         cluster.Scheduler.Run(1);
+        return partition;
+    }
+
+    private static ModelPartition Down(SimulatedCluster cluster)
+    {
+        ModelPartition partition = Written(cluster);
         UpgradeWithBroker3AsLeader(cluster, partition, incomplete: [2, 3], static log => SetStart(log, FirstKept), followers: [2]);
         return partition;
     }
@@ -149,16 +171,19 @@ public sealed class A_replica_that_is_down_since_the_upgrade
     private static ModelPartition Lost(SimulatedCluster cluster)
     {
         ModelPartition partition = Down(cluster);
-        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Lost;
+        SetStandings(cluster, BrokerStanding.Lost, 1);
         cluster.Until("it is lost", () => cluster.Managers.Metadata.Brokers[1].Standing == BrokerStanding.Lost);
         return partition;
     }
 
     private static void StartBroker1(SimulatedCluster cluster)
     {
-        cluster.Managers.Standings[cluster[1].Machine] = BrokerStanding.Active;
+        SetStandings(cluster, BrokerStanding.Active, 1);
         A_follower_without_its_first_records.StartUpgraded(cluster[1]);
     }
+
+    private static void SetStandings(SimulatedCluster cluster, BrokerStanding standing, params int[] brokers) =>
+        Array.ForEach(brokers, broker => cluster.Managers.Standings[cluster[broker].Machine] = standing);
 
     private static void AwaitReplacement(SimulatedCluster cluster, ModelPartition partition) =>
         cluster.Until("it is replaced", () => partition.State.Replicas.Order().SequenceEqual([2, 3, 4]), 60);

@@ -20,12 +20,12 @@ internal static class LastUpgradedReplicas
         return needsUpgradedReplica ? originals.Where(broker => IsUpgraded(now, broker)) : [];
     }
 
-    /// <summary>A sentence for the finding of an unhealthy partition, if this rule may delay the replacement of a replica.</summary>
+    /// <summary>The text of a finding, if this rule may delay the replacement of a replica.</summary>
     public static string? WhyKept(StreamsMetadata now, PartitionState state, ImmutableArray<int> target)
     {
         bool isReplaceable = !state.IsMoving && state.Leader != PartitionState.NoLeader;
         return isReplaceable && DroppedBy(now, state, target).ToArray() is [var last, ..]
-            ? $"The replica on broker {last} is replaced only if an upgraded broker remains or can take it: upgrade another broker."
+            ? $"the replica on broker {last} is replaced only if an upgraded broker remains or can take it: upgrade another broker."
             : null;
     }
 

@@ -51,11 +51,6 @@ internal sealed class StartComparisonGuard(BrokerReports reports)
         return isNew || reports.IsCoveredByLeader(broker, partition, state.LeaderEpoch) ? KeptRecords.None : KeptRecords.Unknown;
     }
 
-    /// <summary>Whether a broker has a replica that may have such records.</summary>
-    public bool HasUncomparedReplica(StreamsMetadata now, int broker) => now.Topics.Values.Any(topic => topic.Partitions.Index().Any(
-        partition => partition.Item.Replicas.Contains(broker)
-            && RecordsThatLeaderLacks(now, new PartitionId(topic.Id, partition.Index), broker) == KeptRecords.Unknown));
-
     /// <summary>The response to an operator who asks for a move that drops a replica which must stay; null for any other.</summary>
     public Outcome? Refusal(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
     {
@@ -70,7 +65,7 @@ internal sealed class StartComparisonGuard(BrokerReports reports)
         return new Outcome(KafkaError.InvalidReplicaAssignment, $"{reason}. {Advice(now, partition, broker)}");
     }
 
-    /// <summary>A sentence for the finding of an unhealthy partition, if a replica stays that would otherwise be replaced.</summary>
+    /// <summary>The text of a finding, if a replica stays that would otherwise be replaced.</summary>
     public string? WhyKept(StreamsMetadata now, PartitionId partition, ImmutableArray<int> target)
     {
         if (FindNeeded(now, partition, target) is not var (kept, _))
@@ -81,7 +76,7 @@ internal sealed class StartComparisonGuard(BrokerReports reports)
         string reason = StreamsLevel.IsBelowFourth(now, now.StateOf(partition)!.Leader)
             ? "the leader runs a release before Skep 0.4 and may lack the first records"
             : "Skep 0.3 may have left the leader without the first records, and their logs have not been compared";
-        return $"The replica on broker {kept} is not replaced, because {reason}. {Advice(now, partition, kept)}";
+        return $"the replica on broker {kept} is not replaced, because {reason}. {Advice(now, partition, kept)}";
     }
 
     /// <summary>Whether the decision about the move needs the next report about a replica that is in sync.</summary>

@@ -33,7 +33,6 @@ public sealed partial class StreamsService
         FindNode = FindNode,
         RiskOf = Reports.RiskOf,
         WhyKept = Mover.FirstRecords.WhyKept,
-        HasUncomparedReplica = Mover.StartComparison.HasUncomparedReplica,
         OfMirrors = MirrorFindings,
         OfTransactions = topic => TransactionFindings.Of(Transactions.InProgress(), Metadata, topic, Transactions.NowMs),
     };

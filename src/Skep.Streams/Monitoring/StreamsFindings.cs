@@ -34,9 +34,6 @@ internal sealed class StreamsFindings(
     /// <summary>Why a replica of a partition that should leave it does not; null if there is no such replica.</summary>
     public Func<StreamsMetadata, PartitionId, string?> WhyKept { get; init; } = static (_, _) => null;
 
-    /// <summary>Whether a broker has a replica that is kept until it has been compared with its leader.</summary>
-    public Func<StreamsMetadata, int, bool> HasUncomparedReplica { get; init; } = static (_, _) => false;
-
     /// <summary>The counts of the whole cluster, and a few findings of each kind.</summary>
     public StreamsStatus OfCluster()
     {
@@ -123,6 +120,7 @@ internal sealed class StreamsFindings(
             .Concat(Unreachable(brokers))
             .Concat(brokers.SelectMany(b => Faults(b, brokers, only)))
             .Concat(Partitions(topics, namesTopic: only is null))
+            .Concat(KeptReplicas(topics))
             .Concat(only is null ? Unregistered() : []);
     }
 
@@ -169,11 +167,6 @@ internal sealed class StreamsFindings(
         if (IsHolderOfFirstRecords(broker.Id))
         {
             advice += " Other replicas lack records that it has: removing its node gives them up, unless another broker has them too.";
-        }
-        else if (HasUncomparedReplica(metadata, broker.Id))
-        {
-            advice += " Some of its partitions are not moved, because Skep 0.3 may have left their first records only on this broker: "
-                + "removing its node gives up any such records.";
         }
 
         return $"Broker {NameOf(broker)} does not respond{lost}. {advice} If the node is permanently gone, remove it: "
@@ -223,11 +216,18 @@ internal sealed class StreamsFindings(
             Partition = p.Index,
         });
 
-    private string Describe(Topic topic, int index)
-    {
-        string problem = PartitionTexts.Of(metadata, topic, index, RiskOf(metadata, topic, index));
-        return WhyKept(metadata, new PartitionId(topic.Id, index)) is { } reason ? $"{problem} {reason}" : problem;
-    }
+    private string Describe(Topic topic, int index) => PartitionTexts.Of(metadata, topic, index, RiskOf(metadata, topic, index));
+
+    // A drain that only waits for an upgrade is not listed: cluster upgrade would wait for that finding to end.
+    private IEnumerable<Found> KeptReplicas(IEnumerable<Topic> topics) =>
+        from topic in topics
+        from index in Enumerable.Range(0, topic.Partitions.Length)
+        where topic.HealthOf(index) != PartitionHealth.Healthy || topic.Partitions[index].Replicas.Any(IsLost)
+        let reason = WhyKept(metadata, new PartitionId(topic.Id, index))
+        where reason is not null
+        select new Found("kept_replica", () => $"Partition {index} of {topic.Name}: {reason}") { Topic = topic, Partition = index };
+
+    private bool IsLost(int broker) => metadata.Brokers.GetValueOrDefault(broker)?.Standing == BrokerStanding.Lost;
 
     private sealed record Found(string Kind, Func<string> Text)
     {

@@ -172,6 +172,10 @@ internal sealed class TopicReasons(StreamsRun run, MetadataResponse known)
         {
             return "It cannot move until the partition has a leader to copy from.";
         }
+        if (moves.Findings?.Any(static finding => finding.Kind == "kept_replica") == true)
+        {
+            return "It moves when another broker can take it, unless a line above says why it is not replaced.";
+        }
         return moves.Brokers.Any(b => b is { Standing: "Active", IsAlive: true } && !partition.ReplicaNodes.Contains(b.Id))
             ? "It is queued for reassignment, which needs a broker with enough free space and fewer than four moves in progress. "
                 + "During an upgrade, it may also wait until its leader or another broker is upgraded."

@@ -130,7 +130,7 @@ public sealed class A_replica_that_is_down_since_the_upgrade
         cluster.Scheduler.Run(60);
 
         Assert.Equal(partitions[..5], partitions.Where(static partition => partition.State.Replicas.Contains(1)));
-        Assert.Contains(FindingsOf(cluster), static text => text.Contains("its partitions are not moved", StringComparison.Ordinal));
+        Assert.Equal(5, FindingsOf(cluster).Count(static text => text.EndsWith(Advice, StringComparison.Ordinal)));
     });
 
     [Fact]

@@ -93,6 +93,19 @@ public sealed class Reasons_about_a_topic : IDisposable
         Assert.Contains($"on broker 1, which is drained. {reason}", await RunAsync("why", "orders"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Include_why_the_managers_keep_a_replica()
+    {
+        const string Kept = "Partition 0 of orders: the replica on broker 1 is not replaced.";
+        _managers.Findings = [new() { Kind = "kept_replica", Text = Kept }];
+        _managers.Brokers = [new() { Id = 1, Standing = "Lost" }, new() { Id = 2, Standing = "Active", IsAlive = true }];
+
+        string output = await RunAsync("why", "orders");
+
+        Assert.StartsWith(Kept, output, StringComparison.Ordinal);
+        Assert.DoesNotContain("queued", output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(4, "To add more: swarmctl streams reassign orders --to 1,4,3\n")]
     [InlineData(1, "(sudo swarmd install --streams 9092), and run: swarmctl streams reassign orders --to BROKER,...\n")]

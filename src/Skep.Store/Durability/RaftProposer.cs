@@ -38,9 +38,15 @@ internal sealed class RaftProposer : IProposer
     {
         try
         {
-            Task<ulong> proposed = Group!.ProposeAllAsync(transactions, term);
-            Task<LogFullException> full = Group.UntilFull;
-            if (!full.IsCompleted && await Task.WhenAny(proposed, full) == full && !proposed.IsCompleted)
+            // Checked before the proposal, because one that the log has accepted waits for as long as the disk is full.
+            Task<LogFullException> full = Group!.UntilFull;
+            if (full.IsCompleted)
+            {
+                throw Full(await full);
+            }
+            Task<ulong> proposed = Group.ProposeAllAsync(transactions, term);
+            await Task.WhenAny(proposed, full);
+            if (!proposed.IsCompleted)
             {
                 _unresolved = proposed;
                 _ = proposed.ContinueWith(

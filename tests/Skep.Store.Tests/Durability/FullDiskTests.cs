@@ -54,6 +54,33 @@ public sealed class FullDiskTests
         }
     }
 
+    // The log may find the disk full before the thread that proposed the write continues.
+    [Fact]
+    public async Task The_write_that_finds_the_disk_full_fails_however_soon_it_does()
+    {
+        using var directory = new TemporaryDirectory();
+        Assert.True(Run("mount", "-t", "tmpfs", "-o", "size=128k", "tmpfs", directory.Path), "could not mount a tmpfs");
+        try
+        {
+            for (int round = 0; round < 500; round++)
+            {
+                string state = Path.Combine(directory.Path, "state");
+                await using (Opened durable = await Opened.AsLeaderAsync(new LogOptions(state) { SegmentSizeBytes = 64 * 1024 }))
+                {
+                    Task write = durable.Store.UpdateAsync(tx => tx.Create(Services.Make("large", paddingBytes: 128 * 1024)));
+
+                    StoreException refused = await Assert.ThrowsAsync<StoreException>(() => write.WaitAsync(TimeSpan.FromSeconds(30)));
+                    Assert.Equal(StoreErrorKind.Full, refused.Kind);
+                }
+                Directory.Delete(state, recursive: true);
+            }
+        }
+        finally
+        {
+            Run("umount", directory.Path);
+        }
+    }
+
     private static bool Run(string program, params string[] arguments)
     {
         using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;

@@ -94,12 +94,15 @@ internal sealed partial class ClientSession
         Request<bool>? close = null;
         lock (_gate)
         {
-            if (!_closing && _over is null && States.Current is ConnectionState.Connected or ConnectionState.ConnectedReadOnly)
+            bool isOpen = !_closing && _over is null && States.Current is ConnectionState.Connected or ConnectionState.ConnectedReadOnly;
+
+            // Before the request is queued: the server disconnects after it, and the loop reads this without the lock.
+            _closing = true;
+            if (isOpen)
             {
                 close = new Request<bool>(OpCode.CloseSession, "", RequestFrame.Make(OpCode.CloseSession), static (_, _) => true);
                 _queue.Writer.TryWrite(close);
             }
-            _closing = true;
         }
         try
         {

@@ -135,7 +135,7 @@ public sealed class NodeAgent(AgentOptions options, IExecutor executor, ILogger<
             : null;
         await using var worker = new Worker(store, executor, _reports, displays, endpoints, () => _description, options.Time, logger)
         {
-            Volumes = new(executor.Volumes, Sessions, options.Time, logger),
+            Volumes = new(executor.Volumes, new(options.Directory, options.Time, logger), Sessions, options.Time, logger),
             Logs = logs,
         };
         await using var connections = new ConnectionListener(worker, executor, Network, options.Directory, options.Time, logger)

@@ -374,6 +374,11 @@ internal sealed class Worker : IAsyncDisposable
     {
         string id = manager.Current.Id;
         Logs?.Observe(manager.Current, manager.Controller);
+        if (status.State == TaskState.Starting && Volumes is not null)
+        {
+            await Volumes.NoteStartAsync(manager.Current);
+        }
+
         if (status.State > TaskState.Running)
         {
             // Begins before the report, after which the managers may give the task's addresses to another task.

@@ -18,4 +18,10 @@ internal static partial class VolumeLog
 
     [LoggerMessage(8936, LogLevel.Warning, "cannot create directory {Path} for a task: {Reason}")]
     public static partial void NotCreated(ILogger logger, string path, string reason);
+
+    [LoggerMessage(8945, LogLevel.Warning, "cannot record in {Path} which host directories tasks use; the next task tries again: {Reason}")]
+    public static partial void UsesNotWritten(ILogger logger, string path, string reason);
+
+    [LoggerMessage(8946, LogLevel.Warning, "cannot read {Path}, so the node forgets which host directories tasks have used: {Reason}")]
+    public static partial void UsesNotRead(ILogger logger, string path, string reason);
 }

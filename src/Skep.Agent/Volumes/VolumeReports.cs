@@ -20,7 +20,8 @@ internal readonly record struct ReportResult(bool IsDelivered, string WaitReason
 /// </summary>
 /// <param name="volumes">Null if the node has no engine.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore never creates a wait handle.")]
-internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions sessions, TimeProvider time, ILogger logger)
+internal sealed class VolumeReports(
+    IVolumeDirectories? volumes, DirectoryUses uses, AgentSessions sessions, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(30);
@@ -65,6 +66,17 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
             report.Twin = (isStarting ? await volumes.FindTwinAsync(task, ct) : null) ?? "";
             return report;
         }
+    }
+
+    /// <summary>Records the use of a task's directories, before it can write to them.</summary>
+    public Task NoteStartAsync(SwarmTask task) => uses.AddAsync(BindsOf(task));
+
+    /// <summary>What the node has at the sources of binds, and when its tasks last used them. It must have an engine.</summary>
+    public async Task<List<BindSource>> InspectPathsAsync(IEnumerable<string> paths, CancellationToken ct)
+    {
+        List<BindSource> found = await volumes!.InspectPathsAsync(paths, ct);
+        found.ForEach(source => source.UsedAt = uses.LastUseOf(source.Path));
+        return found;
     }
 
     /// <summary>Tells the leader which volumes of its image a task has, and which of them it has written.</summary>
@@ -117,7 +129,7 @@ internal sealed class VolumeReports(IVolumeDirectories? volumes, AgentSessions s
     private async Task<VolumeReport> InspectAllAsync(SwarmTask task, IEnumerable<string> names, CancellationToken ct)
     {
         var report = new VolumeReport { TaskId = task.Id };
-        report.BindSources.Add(BindsOf(task) is [_, ..] paths ? await volumes!.InspectPathsAsync(paths, ct) : []);
+        report.BindSources.Add(BindsOf(task) is [_, ..] paths ? await InspectPathsAsync(paths, ct) : []);
         foreach (string name in names)
         {
             report.Volumes.Add(await volumes!.InspectAsync(name, ct));

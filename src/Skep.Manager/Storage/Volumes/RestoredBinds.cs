@@ -10,7 +10,7 @@ namespace Skep.Manager.Volumes;
 
 /// <summary>
 /// A service may have moved with its directories since the backup from which the cluster was restored. Directories have no identity, so
-/// only the times of their files tell. Pure.
+/// only the times of their files and of their last use tell. Pure.
 /// </summary>
 /// <param name="here">The node to which the backup pins it.</param>
 /// <param name="local">What that node has.</param>
@@ -28,6 +28,14 @@ internal sealed class RestoredBinds(IStoreView view, Service service, Node here,
                 return $"waiting, because the cluster was restored, and {UserText.Short(newer.Path)} has newer files on "
                     + $"{NodeNames.Of(holder.Node)} than on {NodeNames.Of(here)}. {Stay}. "
                     + $"To continue with the newer files: {BindAdvice.MoveTo(service.Spec, holder.Node.Id)}";
+            }
+        }
+        foreach (BindHolder holder in search.Found)
+        {
+            if (holder.Sources.Find(source => HasVanished(source) && !IsOfAnotherService(holder.Node, source.Path)) is { } vanished)
+            {
+                return $"waiting, because the cluster was restored, and {UserText.Short(vanished.Path)} was last used on "
+                    + $"{NodeNames.Of(holder.Node)}, where it has no files now. If its disk is not mounted there, mount it. {Stay}";
             }
         }
         if (search.Silent.Count > 0)
@@ -54,6 +62,9 @@ internal sealed class RestoredBinds(IStoreView view, Service service, Node here,
 
     private bool IsNewer(BindSource other) => other is { HasData: true, ModifiedAt: not null }
         && local.Exists(own => own.Path == other.Path && (own.ModifiedAt is null || own.ModifiedAt < other.ModifiedAt));
+
+    private bool HasVanished(BindSource other) => other is { HasData: false, UsedAt: not null }
+        && local.Exists(own => own.Path == other.Path && (own.UsedAt is null || own.UsedAt < other.UsedAt));
 
     private bool IsOfAnotherService(Node node, string path) => view.TasksByNode(node.Id)
         .Any(task => task.ServiceId != service.Id && task.IsWanted() && HostBinds.PathsOf(task.Spec).Contains(path));

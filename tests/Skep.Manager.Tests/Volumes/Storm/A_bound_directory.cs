@@ -62,11 +62,7 @@ public sealed class A_bound_directory : AgentCluster
         Deploy(_file.WithBind);
         string home = NodeOfTask("uploads"), target = Nodes.First(node => node != home);
         Snapshot backup = BackUpCluster();
-        Change("uploads", static spec => spec.Replicated.Replicas = 0);
-        RunUntil(() => !Containers.Any());
-        Disks.Data[(target, StormStack.Directory)] = Acknowledged[StormStack.FilesPath];
-        Change("uploads", spec => (spec.Replicated.Replicas, spec.Annotations.Labels[SkepLabels.BindNode.Name]) = (1, target));
-        RunUntilWritten(StormStack.FilesPath);
+        MoveByHand(target);
 
         RestoreStore(backup);
         CannotBeAsked.Add(newNode == "cannot be asked" ? target : "");
@@ -76,6 +72,50 @@ public sealed class A_bound_directory : AgentCluster
         Assert.Matches(string.Format(CultureInfo.InvariantCulture, advice, target, home), AdviceFor("uploads"));
         Cluster.Change(target, static node => node.Description.Engine.EngineVersion = "28.0.0");
         Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = target);
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Nor_does_it_while_the_new_node_lacks_the_disk(bool hasMountPoint) => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string target = Nodes.First(node => node != NodeOfTask("uploads"));
+        Snapshot backup = BackUpCluster();
+        MoveByHand(target);
+        Agents[target].Engine.KillAll();
+        Action mount = Disks.Unmount((target, StormStack.Directory));
+        if (hasMountPoint)
+        {
+            Disks.Data[(target, StormStack.Directory)] = 0;
+        }
+
+        RestoreStore(backup);
+        Run(10);
+
+        Assert.Empty(Containers);
+        string summary = Assert.Single(ObserveIncidents(seconds: 40)).Summary;
+        Assert.Contains($"/srv/files was last used on {target}, where it has no files now", summary, StringComparison.Ordinal);
+        mount();
+        Run(5);
+        Assert.Contains($"has newer files on {target}", AdviceFor("uploads"), StringComparison.Ordinal);
+        Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = target);
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_restored_cluster_does_not_wait_for_the_copy_that_was_deleted_after_a_move() => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string home = NodeOfTask("uploads"), target = Nodes.First(node => node != home);
+        MoveByHand(target);
+        _ = Disks.Unmount((home, StormStack.Directory));
+        Snapshot backup = BackUpCluster();
+        Agents[target].Engine.KillAll();
+
+        RestoreStore(backup);
+
         RunUntilWritten(StormStack.FilesPath);
     });
 
@@ -402,6 +442,15 @@ public sealed class A_bound_directory : AgentCluster
         RunUntilWritten(StormStack.FilesPath);
         Assert.Empty(Problems);
     });
+
+    private void MoveByHand(string target)
+    {
+        Change("uploads", static spec => spec.Replicated.Replicas = 0);
+        RunUntil(() => !Containers.Any());
+        Disks.Data[(target, StormStack.Directory)] = Acknowledged[StormStack.FilesPath];
+        Change("uploads", spec => (spec.Replicated.Replicas, spec.Annotations.Labels[SkepLabels.BindNode.Name]) = (1, target));
+        RunUntilWritten(StormStack.FilesPath);
+    }
 
     private void CreateInStackOld()
     {

@@ -97,7 +97,7 @@ public abstract class AgentCluster : CheckedCluster
         List<Node> silent = asked.FindAll(node => !Agents[node.Id].IsConnected || !NodeTraits.HasEngine(node.Description));
         IEnumerable<BindHolder> found =
             from node in asked.Except(silent)
-            select new BindHolder(node, [.. paths.Select(Agents[node.Id].Engine.InspectPath)]);
+            select new BindHolder(node, [.. paths.Select(Agents[node.Id].InspectPath)]);
         return new([.. found], silent, Unchecked: [.. nodes.Except(asked)]);
     }
 

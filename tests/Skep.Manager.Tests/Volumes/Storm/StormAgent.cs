@@ -5,6 +5,7 @@ using Skep.Agent.Channels;
 using Skep.Agent.Displays;
 using Skep.Agent.Endpoints;
 using Skep.Agent.Tasks;
+using Skep.Agent.Volumes;
 using Skep.Manager.Dispatch.Assignments;
 using Skep.Manager.Dispatch.Writing;
 using Skep.Manager.Tests.Support;
@@ -23,6 +24,7 @@ internal sealed class StormAgent : IAsyncDisposable
     private readonly ClusterStore _store;
     private readonly VolumesService _volumes;
     private readonly TaskStore _tasks;
+    private readonly DirectoryUses _uses;
     private readonly TaskDisplays _displays;
     private readonly NodeEndpoints _endpoints;
     private readonly StatusReports _reports;
@@ -37,13 +39,14 @@ internal sealed class StormAgent : IAsyncDisposable
         (Engine, _store, _volumes) = (engine, store, volumes);
         (TimeProvider time, NullLogger log) = (engine.Time, NullLogger.Instance);
         _tasks = TaskStore.Open(_directory, log);
+        _uses = new(_directory, time, log);
         _displays = new(Path.Combine(_directory, "displays"), time, log);
         _endpoints = new(
             new() { Directory = _directory, NodeId = () => engine.Node, Time = time }, static () => false, new(), Describe, new(1), log);
         _reports = new(time);
         _worker = new(_tasks, engine, _reports, _displays, _endpoints, Describe, time, log)
         {
-            Volumes = new(engine, _sessions, time, log),
+            Volumes = new(engine, _uses, _sessions, time, log),
         };
 
         static NodeDescription Describe() => new();
@@ -52,6 +55,9 @@ internal sealed class StormAgent : IAsyncDisposable
     public SimulatedEngine Engine { get; }
 
     public bool IsConnected => _session is not null;
+
+    /// <summary>What the agent responds when the leader asks for a directory.</summary>
+    public BindSource InspectPath(string path) => new(Engine.InspectPath(path)) { UsedAt = _uses.LastUseOf(path) };
 
     public void Connect()
     {

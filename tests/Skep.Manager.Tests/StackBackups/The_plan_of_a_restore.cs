@@ -82,6 +82,40 @@ public sealed class The_plan_of_a_restore : StackWithBackups
         }
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Is_refused_if_a_path_is_on_several_nodes_and_a_renamed_service_would_be_left_behind(bool moves) =>
+        TestThread.StartAsync(() =>
+        {
+            BackUpPathOnTwoNodes();
+            Succeed(Shop.Of(BindOn("n1", "left"), BindOn("n2", "renamed")));
+
+            if (moves)
+            {
+                Cluster.Drain("n2");
+                Run(2);
+                Assert.EndsWith("swarmctl service rm shop_renamed", Refused(() => RequestRestore()));
+                Cluster.Write(static tx => tx.Remove<Service>(tx.ByName<Service>("shop_renamed")!.Id));
+            }
+
+            RestoreStackResponse restore = RequestRestore();
+            Assert.Equal(["n1", moves ? "n3" : "n2"], restore.Volumes.Select(static volume => volume.NodeId).Order());
+            Assert.Empty(Finish(restore.Operation));
+        });
+
+    [Fact]
+    public Task Is_refused_if_two_directories_would_get_one_path_on_one_node() => TestThread.StartAsync(() =>
+    {
+        BackUpPathOnTwoNodes();
+        Cluster.Drain("n2");
+        Run(2);
+
+        Assert.Contains("would replace each other", Refused(() => RequestRestore("n1")), StringComparison.Ordinal);
+
+        Assert.Empty(Finish(RequestRestore("n3").Operation));
+    });
+
     protected override void Write()
     {
     }
@@ -96,6 +130,16 @@ public sealed class The_plan_of_a_restore : StackWithBackups
     }
 
     private static StackService OnFirstNode(StackService service) => service.With(static spec => StackNodes.Constrain(spec, "n1"));
+
+    private static StackService BindOn(string node, string name) =>
+        new StormStack { Uploads = name }.WithBind.With(spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = node);
+
+    private void BackUpPathOnTwoNodes()
+    {
+        Disks.Data[("n1", StormStack.Directory)] = Disks.Data[("n2", StormStack.Directory)] = 1;
+        Succeed(Shop.Of(BindOn("n1", "left"), BindOn("n2", "right")));
+        Assert.Empty(Finish(BackUpStack()));
+    }
 
     private IEnumerable<string> NodesAllowedFor(string service) =>
         StackNodes.ConstraintsOf(Cluster.Store.Read(view => view.ByName<Service>($"shop_{service}"))!.Spec);

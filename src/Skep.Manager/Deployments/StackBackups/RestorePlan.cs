@@ -114,6 +114,8 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
             });
         }
         CheckDirectories();
+        CheckDistinctPaths();
+        CheckRenamedWriters(store);
         CheckReplicas(planned);
         planned.Plan.Warnings.Add(
             FindMismatches(store).Concat(DescribePresentData(store)).Select(static text => new SpecProblem { Message = text }));
@@ -252,6 +254,37 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
                     $"a service needs the directory {UserText.Short(from.Path)} together with volume {apart.Name}, which is on another "
                     + $"node now: move it to the directory's node first, with swarmctl volume move {apart.Name} {node}");
             }
+        }
+    }
+
+    // One path can have had unrelated data on different nodes.
+    private void CheckDistinctPaths()
+    {
+        foreach ((BackedUpVolume from, RestoredVolume to) in Directories)
+        {
+            BackedUpVolume? inner = Directories.Where(other => other.To.NodeId == to.NodeId).Select(static other => other.From)
+                .FirstOrDefault(other => other.Name != from.Name && HostBinds.IsWithin(other.Path, from.Path));
+            if (inner is not null)
+            {
+                throw Refusal.Precondition(
+                    $"the backup has {UserText.Short(from.Path)} of node {from.NodeName} and {UserText.Short(inner.Path)} of node "
+                    + $"{inner.NodeName}, which would replace each other on one node. Start or add a node for each, and do not send both "
+                    + "to one with --node. Or restore with --as NAME, which gives each a volume");
+            }
+        }
+    }
+
+    // The deployment prunes such a service. If another deployment superseded that one, the service would continue with the old files.
+    private void CheckRenamedWriters(ClusterStore store)
+    {
+        List<(BackedUpVolume, string)> targets = [.. Directories.Select(static directory => (directory.From, directory.To.NodeId))];
+        if (store.Read(view => new RestoredDirectories(view, stack, request.Deploy.Stack).FindAmbiguousWriter(targets)) is { } writer)
+        {
+            string name = writer.Service.Spec.Annotations.Name;
+            throw Refusal.Precondition(
+                $"service {name} binds {UserText.Short(writer.Path)}, but is not in the backup. The stack has that path on several "
+                + "nodes, so it is unclear whether the service must follow the restored directory to another node. The restore would "
+                + $"remove it; do that first, which keeps its files: swarmctl service rm {name}");
         }
     }
 

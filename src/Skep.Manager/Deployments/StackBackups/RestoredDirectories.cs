@@ -27,12 +27,7 @@ internal sealed class RestoredDirectories(IStoreView view, RestoredStack stack, 
     /// <summary>The services that are pinned to a directory now, also under names that the backup does not have.</summary>
     public List<Service> FindWriters(BackedUpVolume directory)
     {
-        List<Service> pinned =
-            [.. StackData.ServicesByStack(view)[stack.Name].Where(static service => HostBinds.NodeOf(service.Spec) is not null)];
-        List<Service> named = pinned.FindAll(service => directory.Services.Contains(service.Spec.Annotations.Name));
-        List<Service> newer = pinned.FindAll(service =>
-            !stack.Manifest.Volumes.Any(volume => volume.Services.Contains(service.Spec.Annotations.Name))
-            && WritesTo(service.Spec, directory) && !IsRestoredWithOtherData(service));
+        (List<Service> named, List<Service> newer) = FindPinned(directory);
 
         // One path can have unrelated data on different nodes.
         if (named.Count > 0)
@@ -42,11 +37,30 @@ internal sealed class RestoredDirectories(IStoreView view, RestoredStack stack, 
         bool isOnOneNode = newer.DistinctBy(static service => HostBinds.NodeOf(service.Spec)).Count() == 1;
         return isOnOneNode && stack.Manifest.Volumes.Where(stack.IsDirectory).Count(Overlaps) == 1 ? newer : [];
 
-        bool IsRestoredWithOtherData(Service service) =>
-            restored.Services.Any(s => s.Spec.Annotations.Name == service.Spec.Annotations.Name && !WritesTo(s.Spec, directory));
-
         bool Overlaps(BackedUpVolume other) =>
             HostBinds.IsWithin(other.Path, directory.Path) || HostBinds.IsWithin(directory.Path, other.Path);
+    }
+
+    /// <summary>
+    /// A service that may be the renamed writer of a directory, and would stay pinned to the files on its former node. Null if there is
+    /// none.
+    /// </summary>
+    /// <param name="targets">All restored directories, with the IDs of their nodes.</param>
+    public (Service Service, string Path)? FindAmbiguousWriter(List<(BackedUpVolume Directory, string NodeId)> targets)
+    {
+        HashSet<string> settled = [.. targets.SelectMany(target => FindWriters(target.Directory)).Select(static service => service.Id)];
+        List<(Service Service, string Path)> leftBehind = [];
+        foreach ((BackedUpVolume directory, string nodeId) in targets)
+        {
+            (List<Service> named, List<Service> newer) = FindPinned(directory);
+            if (named.Count == 0)
+            {
+                settled.UnionWith(newer.Where(service => HostBinds.NodeOf(service.Spec) == nodeId).Select(static service => service.Id));
+                leftBehind.AddRange(newer.Select(service => (service, directory.Path)));
+            }
+        }
+        leftBehind.RemoveAll(writer => settled.Contains(writer.Service.Id));
+        return leftBehind.Count > 0 ? leftBehind[0] : null;
     }
 
     /// <summary>Removes the constraints that a project's directory gave to services, if it goes to another node now.</summary>
@@ -73,6 +87,21 @@ internal sealed class RestoredDirectories(IStoreView view, RestoredStack stack, 
 
     private static bool Binds(ServiceSpec spec, BackedUpVolume directory) => directory.Services.Contains(spec.Annotations.Name)
         || spec.Task?.Container?.Mounts.Any(mount => directory.Projects.Any(project => project.Path == mount.Source)) == true;
+
+    // The pinned services that the backup names for the directory, and those that write to its path under other names.
+    private (List<Service> Named, List<Service> Newer) FindPinned(BackedUpVolume directory)
+    {
+        List<Service> pinned =
+            [.. StackData.ServicesByStack(view)[stack.Name].Where(static service => HostBinds.NodeOf(service.Spec) is not null)];
+        List<Service> named = pinned.FindAll(service => directory.Services.Contains(service.Spec.Annotations.Name));
+        List<Service> newer = pinned.FindAll(service =>
+            !stack.Manifest.Volumes.Any(volume => volume.Services.Contains(service.Spec.Annotations.Name))
+            && WritesTo(service.Spec, directory) && !IsRestoredWithOtherData(service));
+        return (named, newer);
+
+        bool IsRestoredWithOtherData(Service service) =>
+            restored.Services.Any(s => s.Spec.Annotations.Name == service.Spec.Annotations.Name && !WritesTo(s.Spec, directory));
+    }
 
     // Those that bind it, and all that must run beside one of them.
     private List<ServiceSpec> ServicesWith(BackedUpVolume directory)

@@ -210,8 +210,10 @@ internal sealed class BrokerReports
         return Math.Min(highestStart, electedLog.EndOffset);
     }
 
-    private bool HaveAllReported(StreamsMetadata metadata) =>
-        metadata.Brokers.Keys.Where(metadata.IsAlive).All(broker => HasCurrentReport(metadata, broker));
+    // Any broker may have been given the partition since the recovered state, and its former replicas do not always know.
+    private bool HaveAllReported(StreamsMetadata metadata) => metadata.Brokers.Values
+        .Where(static broker => broker.Record.IsAlive || broker.Standing != BrokerStanding.Removed)
+        .All(broker => HasCurrentReport(metadata, broker.Id));
 
     private bool HasNoFault(int broker) => FaultsOf(broker) is { } faults && faults.All(static fault => fault.IsResolved);
 

@@ -72,6 +72,7 @@ internal static class PartitionTexts
                 $"{Brokers(empty)} came back without its records after the cluster was recovered, so no replica is known to be complete.",
             _ when state.IsRecovering =>
                 $"the cluster was recovered, so the replica with the longest log is elected {WhenSuspectsAreUp(metadata, state)} "
+                + OtherAwaitedBrokers(metadata, state)
                 + "Keep the old state directory of a former manager: by default, the records are in its directory streams.",
             _ => $"{Brokers([.. state.Suspect])} may have lost the last records. The one with the longest log is elected "
                 + WhenSuspectsAreUp(metadata, state),
@@ -95,6 +96,14 @@ internal static class PartitionTexts
         }
 
         return steps.Count == 0 ? "as soon as they have reported." : $"once all of them are up: {string.Join(", and ", steps)}.";
+    }
+
+    private static string OtherAwaitedBrokers(StreamsMetadata metadata, PartitionState state)
+    {
+        int[] down = [.. metadata.Brokers.Keys.Except(state.Suspect).Where(id => !metadata.IsAlive(id) && !IsRemoved(metadata, id))];
+        return down.Length == 0
+            ? ""
+            : $"It may have been reassigned since, so it also waits for {Brokers(down)}: start each, or remove its node if it is lost. ";
     }
 
     private static string LastResort(StreamsMetadata metadata, Topic topic, int index) =>

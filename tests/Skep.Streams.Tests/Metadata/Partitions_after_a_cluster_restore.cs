@@ -58,7 +58,7 @@ public sealed class Partitions_after_a_cluster_restore
         _managers.Create("a", 1, [1]);
         _managers.Move(1, 2);
         _managers.Restore();
-        _managers.Do(new StreamsCommand { Standing = new ChangeStanding { Broker = 2, Standing = BrokerStanding.Removed } });
+        SetStanding(2, BrokerStanding.Removed);
 
         var views = _managers.State.Brokers.Keys.ToDictionary(static id => id, static _ => default(BrokerView));
 
@@ -167,7 +167,7 @@ public sealed class Partitions_after_a_cluster_restore
     {
         _managers.Create("a", 1, [1, 2]);
         _managers.Restore();
-        BrokerReports reports = Report(new() { EndOffset = 100, IsStartUncertain = true }, new() { EndOffset = 100 });
+        BrokerReports reports = Report(new() { EndOffset = 100, IsStartUncertain = true }, new() { EndOffset = 100 }, new());
 
         Assert.Equal(2, Assert.Single(reports.DueElections(_managers.State)).Elect.Longest.Broker);
     }
@@ -181,7 +181,7 @@ public sealed class Partitions_after_a_cluster_restore
         _managers.Restore();
         var salvaged = new LogEnd { StartOffset = 40, EndOffset = 100, IsStartUncertain = true };
 
-        BrokerReports reports = Report(salvaged, new() { StartOffset = otherStart, EndOffset = 90 });
+        BrokerReports reports = Report(salvaged, new() { StartOffset = otherStart, EndOffset = 90 }, new());
 
         Assert.Equal(isElected, reports.DueElections(_managers.State).Any());
         Assert.Equal(!isElected, Regex.IsMatch(Describe(reports), "before offset 40, .* stop broker 1, .* offset 90 instead of 100"));
@@ -214,6 +214,24 @@ public sealed class Partitions_after_a_cluster_restore
         Assert.Empty(reports.DueElections(_managers.State));
 
         reports.Put(3, _managers.EpochOf(3), new());
+        Assert.Single(reports.DueElections(_managers.State));
+    }
+
+    [Theory]
+    [InlineData(BrokerStanding.Active)]
+    [InlineData(BrokerStanding.Drained)]
+    [InlineData(BrokerStanding.Lost)]
+    public void Wait_for_a_broker_that_is_down_and_may_have_been_given_them_until_its_node_is_removed(BrokerStanding standing)
+    {
+        _managers.Create("a", 1, [1, 2]);
+        _managers.Restore();
+        SetStanding(3, standing);
+        BrokerReports reports = Report(new() { EndOffset = 100 }, new() { EndOffset = 90 });
+
+        Assert.Empty(reports.DueElections(_managers.State));
+        Assert.Contains("also waits for broker 3: start each, or remove its node", Describe(reports), StringComparison.Ordinal);
+
+        SetStanding(3, BrokerStanding.Removed);
         Assert.Single(reports.DueElections(_managers.State));
     }
 
@@ -251,7 +269,8 @@ public sealed class Partitions_after_a_cluster_restore
         _managers.Create("a", 1, [1]);
         _managers.Restore();
 
-        BrokerReports reports = Report(new() { LastEpoch = -1, StartOffset = 90, EndOffset = 90 }, new() { LastEpoch = 3, EndOffset = 50 });
+        BrokerReports reports =
+            Report(new() { LastEpoch = -1, StartOffset = 90, EndOffset = 90 }, new() { LastEpoch = 3, EndOffset = 50 }, new());
 
         Assert.Single(reports.DueElections(_managers.State));
     }
@@ -305,6 +324,9 @@ public sealed class Partitions_after_a_cluster_restore
         _managers.Create("a", 1, [1, 2]);
         _managers.Restore();
     }
+
+    private void SetStanding(int broker, BrokerStanding standing) =>
+        _managers.Do(new StreamsCommand { Standing = new ChangeStanding { Broker = broker, Standing = standing } });
 
     private void Start(int broker)
     {

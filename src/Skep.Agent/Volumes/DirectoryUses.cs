@@ -52,8 +52,8 @@ internal sealed class DirectoryUses
             var now = _time.GetUtcNow().ToTimestamp();
             paths.ForEach(path => _usedAt[path] = now);
             ForgetOldest();
-            var all = new BindSourceList { Paths = { _usedAt.Select(static use => new BindSource { Path = use.Key, UsedAt = use.Value }) } };
-            WholeFile.Write(_file, all.ToByteArray());
+            IEnumerable<BindSource> all = _usedAt.Select(static use => new BindSource { Path = use.Key, UsedAt = use.Value });
+            WholeFile.Write(_file, new BindSourceList { Paths = { all } }.ToByteArray());
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

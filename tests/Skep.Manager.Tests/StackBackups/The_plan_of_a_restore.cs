@@ -116,6 +116,18 @@ public sealed class The_plan_of_a_restore : StackWithBackups
         Assert.Empty(Finish(RequestRestore("n3").Operation));
     });
 
+    [Theory]
+    [InlineData("n1", "n2")]
+    [InlineData("n2", "n1")]
+    public Task Keeps_a_lost_nodes_directory_off_the_node_of_another(string lost, string remaining) => TestThread.StartAsync(() =>
+    {
+        BackUpPathOnTwoNodes();
+        Succeed(Shop.Of(Shop.Service("gateway").With(static spec => StackNodes.Constrain(spec, "n3"))));
+        Cluster.Drain(lost);
+
+        Assert.Equal([remaining, "n3"], RequestRestore().Volumes.Select(static volume => volume.NodeId).Order());
+    });
+
     protected override void Write()
     {
     }

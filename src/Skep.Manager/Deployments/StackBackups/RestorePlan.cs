@@ -269,7 +269,8 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
                 throw Refusal.Precondition(
                     $"the backup has {UserText.Short(from.Path)} of node {from.NodeName} and {UserText.Short(inner.Path)} of node "
                     + $"{inner.NodeName}, which would replace each other on one node. Start or add a node for each, and do not send both "
-                    + "to one with --node. Or restore with --as NAME, which gives each a volume");
+                    + "to one with --node. If their services are on one node now, remove one of them first. Or restore with --as NAME, "
+                    + "which gives each a volume");
             }
         }
     }
@@ -346,10 +347,15 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
         // Data that was on several nodes stays apart if it can: it may be the replicas of a database.
         string? named = store.Read(view => NodeNamed(view, formerNode))?.Id;
         string? nodeId = named is null ? null : Choose([$"node.id=={named}"]);
-        nodeId ??= Choose(_nodes.Values.Select(static id => $"node.id!={id}")) ?? Choose([]);
+        IEnumerable<string> namedByBackup = store.Read(view =>
+            stack.Manifest.Volumes.Select(static volume => volume.NodeName).Distinct().Select(name => NodeNamed(view, name)?.Id)
+                .OfType<string>().ToList());
+        nodeId ??= ChooseExcept(_nodes.Values.Union(namedByBackup)) ?? ChooseExcept(_nodes.Values) ?? Choose([]);
         return _nodes[formerNode] = nodeId ?? throw Refusal.Precondition(
             $"no node can run the services of {UserText.List(together)}: check their constraints and host options, or choose "
             + "one with --node");
+
+        string? ChooseExcept(IEnumerable<string> nodeIds) => Choose(nodeIds.Select(static id => $"node.id!={id}"));
 
         string? Choose(IEnumerable<string> constraints)
         {

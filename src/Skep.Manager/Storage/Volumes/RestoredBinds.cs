@@ -16,7 +16,10 @@ namespace Skep.Manager.Volumes;
 /// <param name="local">What that node has.</param>
 internal sealed class RestoredBinds(IStoreView view, Service service, Node here, List<BindSource> local)
 {
-    private string Stay => $"To continue on {NodeNames.Of(here)}, update the time of {UserText.Short(local[0].Path)} there with touch";
+    // At a missing path, touch would create a file.
+    private string Stay => local.Find(static source => source.Kind == BindSource.Types.Kind.Directory) is { } directory
+        ? $"To continue on {NodeNames.Of(here)}, update the time of {UserText.Short(directory.Path)} there with touch"
+        : $"To continue on {NodeNames.Of(here)}, copy the directory {UserText.Short(local[0].Path)} to it";
 
     /// <summary>Why its first task since the restore must wait; null if it need not.</summary>
     public string? WhyWait(BindSearch search)
@@ -34,8 +37,8 @@ internal sealed class RestoredBinds(IStoreView view, Service service, Node here,
         {
             if (holder.Sources.Find(source => HasVanished(source) && !IsOfAnotherService(holder.Node, source.Path)) is { } vanished)
             {
-                return $"waiting, because the cluster was restored, and {UserText.Short(vanished.Path)} was last used on "
-                    + $"{NodeNames.Of(holder.Node)}, where it has no files now. If its disk is not mounted there, mount it. {Stay}";
+                return $"waiting, because the cluster was restored, and a task has used {UserText.Short(vanished.Path)} on "
+                    + $"{NodeNames.Of(holder.Node)}, where no files are found now. If its disk is not mounted there, mount it. {Stay}";
             }
         }
         if (search.Silent.Count > 0)

@@ -96,12 +96,27 @@ public sealed class A_bound_directory : AgentCluster
 
         Assert.Empty(Containers);
         string summary = Assert.Single(ObserveIncidents(seconds: 40)).Summary;
-        Assert.Contains($"/srv/files was last used on {target}, where it has no files now", summary, StringComparison.Ordinal);
+        Assert.Contains($"has used /srv/files on {target}, where no files are found now", summary, StringComparison.Ordinal);
         mount();
         Run(5);
         Assert.Contains($"has newer files on {target}", AdviceFor("uploads"), StringComparison.Ordinal);
         Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = target);
         RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_restored_cluster_does_not_advise_touching_a_directory_that_was_deleted() => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string home = NodeOfTask("uploads");
+        Snapshot backup = BackUpCluster();
+        MoveByHand(Nodes.First(node => node != home));
+        _ = Disks.Unmount((home, StormStack.Directory));
+
+        RestoreStore(backup);
+        Run(10);
+
+        Assert.Contains($"To continue on {home}, copy the directory /srv/files to it", AdviceFor("uploads"), StringComparison.Ordinal);
     });
 
     [Fact]

@@ -8,7 +8,8 @@ using Kind = Skep.V1.BindSource.Types.Kind;
 namespace Skep.Manager.Volumes;
 
 /// <summary>The node of another service that is pinned to some of the same directories.</summary>
-internal sealed record BindSharer(Node Node, List<string> Paths);
+/// <param name="IsPredecessor">Whether a deployment has stopped it for the service, which is then that one renamed.</param>
+internal sealed record BindSharer(Node Node, List<string> Paths, bool IsPredecessor);
 
 /// <summary>
 /// A node, or why the task waits. With neither, the engine rejects the task for its missing directory, and the next one tries another node.
@@ -20,12 +21,17 @@ internal sealed record BindDecision(string? NodeId, string WaitReason = "", List
 /// <param name="here">The node to which its task is assigned.</param>
 /// <param name="local">What that node has.</param>
 /// <param name="rivals">Of the previous decision.</param>
-internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> local, BindSharer? sharer, List<Node> rivals)
+internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> local, List<BindSharer> sharers, List<Node> rivals)
 {
+    private readonly List<BindSharer> _candidates =
+        sharers.FindAll(static sharer => sharer.IsPredecessor) is [_, ..] predecessors ? predecessors : sharers;
+
     /// <summary>The paths whose node no other service has settled.</summary>
     public List<string> OwnPaths => [.. Own.Select(static source => source.Path)];
 
-    private IEnumerable<BindSource> Own => local.Where(source => sharer?.Paths.Contains(source.Path) != true);
+    private BindSharer? Sharer => _candidates.FirstOrDefault();
+
+    private IEnumerable<BindSource> Own => local.Where(source => Sharer?.Paths.Contains(source.Path) != true);
 
     public BindDecision Make(BindSearch search)
     {
@@ -38,10 +44,9 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
         {
             return AskToChoose(remaining);
         }
-        if (sharer is not null)
+        if (Sharer is { } sharer)
         {
-            bool hasAll = holders.Count == 0 || holders.Exists(holder => holder.Node.Id == sharer.Node.Id);
-            return hasAll ? new(sharer.Node.Id) : AskToChoose([sharer.Node, .. holders.Select(static holder => holder.Node)]);
+            return Join(sharer, holders);
         }
         if (holders.Count == 0)
         {
@@ -74,6 +79,19 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
 
     private static IEnumerable<string> PathsWithData(BindHolder holder) =>
         holder.Sources.Where(static source => source.HasData).Select(static source => source.Path);
+
+    private BindDecision Join(BindSharer sharer, List<BindHolder> holders)
+    {
+        if (holders.Count > 0)
+        {
+            bool hasAll = holders.Exists(holder => holder.Node.Id == sharer.Node.Id);
+            return hasAll ? new(sharer.Node.Id) : AskToChoose([sharer.Node, .. holders.Select(static holder => holder.Node)]);
+        }
+
+        // One path can have unrelated data on different nodes.
+        List<Node> nodes = [.. _candidates.Select(static candidate => candidate.Node).DistinctBy(static node => node.Id)];
+        return nodes.Count == 1 ? new(sharer.Node.Id) : AskToChoose(nodes);
+    }
 
     private BindDecision Adopt(BindHolder holder)
     {

@@ -184,10 +184,13 @@ internal sealed class BindReview
             let node = view.Get<Node>(nodeId)
             where shared.Count > 0 && node is not null && StoredVolumes.HasHadEngine(view, node) && Fits(node)
             orderby nodeId != _node.Id
-            select new BindSharer(node, shared);
+            select new BindSharer(node, shared, IsPredecessor(other));
         List<Node> rivals = [.. ServiceData.Of(view, _service).RivalNodeIds.Select(view.Get<Node>).OfType<Node>()];
-        return new(_service.Spec, _node, _local, sharers.FirstOrDefault(), rivals);
+        return new(_service.Spec, _node, _local, [.. sharers], rivals);
     }
+
+    private bool IsPredecessor(Service other) =>
+        other.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.StoppedFor) == _service.Spec.Annotations.Name;
 
     private void Pin(WriteTransaction tx, string nodeId)
     {

@@ -18,7 +18,8 @@ internal sealed class RestoredBinds(IStoreView view, Service service, Node here,
 {
     // At a missing path, touch would create a file.
     private string Stay => local.Find(static source => source.Kind == BindSource.Types.Kind.Directory) is { } directory
-        ? $"To continue on {NodeNames.Of(here)}, update the time of {UserText.Short(directory.Path)} there with touch"
+        ? $"To continue on {NodeNames.Of(here)} without any newer files, update the time of {UserText.Short(directory.Path)} there "
+            + "with touch"
         : $"To continue on {NodeNames.Of(here)}, copy the directory {UserText.Short(local[0].Path)} to it";
 
     /// <summary>Why its first task since the restore must wait; null if it need not.</summary>

@@ -213,6 +213,36 @@ public sealed class A_bound_directory : AgentCluster
         RunUntilWritten(StormStack.FilesPath);
     });
 
+    [Theory]
+    [InlineData("n2")]
+    [InlineData("n3")]
+    public Task A_renamed_service_gets_its_own_directory_if_another_has_that_path_on_another_node(string home) => RunAsync(() =>
+    {
+        string elsewhere = home == "n2" ? "n3" : "n2";
+        Deploy([BindOn(home, "uploads"), BindOn(elsewhere, "photos", target: "/photos")]);
+
+        Deploy([BindOn(node: null, "renamed"), BindOn(elsewhere, "photos", target: "/photos")], prune: true);
+
+        Assert.Equal(home, NodeOfTask("renamed"));
+    });
+
+    [Fact]
+    public Task Two_services_with_one_path_on_two_nodes_wait_for_a_choice_if_both_are_renamed() => RunAsync(() =>
+    {
+        Deploy([BindOn("n2", "uploads"), BindOn("n3", "photos", target: "/photos")]);
+
+        StartDeployment([BindOn(node: null, "renamed"), BindOn(node: null, "pictures", target: "/photos")], prune: true);
+        Run(15);
+
+        Assert.Empty(Containers);
+        Assert.Matches(@"several nodes have data in /srv/files: .*n2 \(n2\).*skep.bind-node=NODE_ID", AdviceFor("renamed"));
+        Change("renamed", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n2");
+        RunUntilWritten(StormStack.FilesPath);
+        Assert.Contains("several nodes have data", AdviceFor("pictures"), StringComparison.Ordinal);
+        Change("pictures", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n3");
+        RunUntilWritten("/photos");
+    });
+
     [Fact]
     public Task A_shared_bind_does_not_lead_a_service_away_from_its_own_data() => RunAsync(() =>
     {
@@ -457,6 +487,17 @@ public sealed class A_bound_directory : AgentCluster
         RunUntilWritten(StormStack.FilesPath);
         Assert.Empty(Problems);
     });
+
+    // The writes are counted by the path in the container.
+    private StackService BindOn(string? node, string name, string target = StormStack.FilesPath) =>
+        (_file with { Uploads = name }).WithBind.With(spec =>
+        {
+            spec.Task.Container.Mounts[0].Target = target;
+            if (node is not null)
+            {
+                spec.Annotations.Labels[SkepLabels.BindNode.Name] = node;
+            }
+        });
 
     private void MoveByHand(string target)
     {

@@ -85,24 +85,35 @@ public sealed class The_plan_of_a_restore : StackWithBackups
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Is_refused_if_a_path_is_on_several_nodes_and_a_renamed_service_would_be_left_behind(bool moves) =>
-        TestThread.StartAsync(() =>
-        {
-            BackUpPathOnTwoNodes();
-            Succeed(Shop.Of(BindOn("n1", "left"), BindOn("n2", "renamed")));
+    public Task Is_refused_until_a_renamed_service_is_removed_if_its_path_is_on_several_nodes(bool moves) => TestThread.StartAsync(() =>
+    {
+        BackUpPathOnTwoNodes();
+        Succeed(Shop.Of(BindOn("n1", "left"), BindOn("n2", "renamed")));
+        Cluster.Set("n2", moves ? NodeSpec.Types.Availability.Drain : NodeSpec.Types.Availability.Active);
+        Run(2);
 
-            if (moves)
-            {
-                Cluster.Drain("n2");
-                Run(2);
-                Assert.EndsWith("swarmctl service rm shop_renamed", Refused(() => RequestRestore()));
-                Cluster.Write(static tx => tx.Remove<Service>(tx.ByName<Service>("shop_renamed")!.Id));
-            }
+        Assert.EndsWith("swarmctl service rm shop_renamed", Refused(() => RequestRestore()));
 
-            RestoreStackResponse restore = RequestRestore();
-            Assert.Equal(["n1", moves ? "n3" : "n2"], restore.Volumes.Select(static volume => volume.NodeId).Order());
-            Assert.Empty(Finish(restore.Operation));
-        });
+        Cluster.Write(static tx => tx.Remove<Service>(tx.ByName<Service>("shop_renamed")!.Id));
+        RestoreStackResponse restore = RequestRestore();
+        Assert.Equal(["n1", moves ? "n3" : "n2"], restore.Volumes.Select(static volume => volume.NodeId).Order());
+        Assert.Empty(Finish(restore.Operation));
+    });
+
+    [Fact]
+    public Task Checks_each_directory_of_one_path_against_the_constraints_of_its_own_services() => TestThread.StartAsync(() =>
+    {
+        Disks.Data[("n1", StormStack.Directory)] = Disks.Data[("n2", StormStack.Directory)] = 1;
+        StackService right = BindOn("n2", "right").With(static spec => StackNodes.Constrain(spec, "n2"));
+        Succeed(Shop.Of(OnFirstNode(BindOn("n1", "left")), right));
+        Assert.Empty(Finish(BackUpStack()));
+        Succeed(Shop.Of(Shop.Service("gateway")));
+
+        RestoreStackResponse restore = RequestRestore();
+
+        Assert.Equal(["n1", "n2"], restore.Volumes.Select(static volume => volume.NodeId).Order());
+        Assert.Empty(Finish(restore.Operation));
+    });
 
     [Fact]
     public Task Is_refused_if_two_directories_would_get_one_path_on_one_node() => TestThread.StartAsync(() =>

@@ -275,17 +275,16 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
         }
     }
 
-    // The deployment prunes such a service. If another deployment superseded that one, the service would continue with the old files.
+    // The deployment prunes such a service. If the restore stopped short of that, the service would continue with the wrong files.
     private void CheckRenamedWriters(ClusterStore store)
     {
-        List<(BackedUpVolume, string)> targets = [.. Directories.Select(static directory => (directory.From, directory.To.NodeId))];
-        if (store.Read(view => new RestoredDirectories(view, stack, request.Deploy.Stack).FindAmbiguousWriter(targets)) is { } writer)
+        if (store.Read(view => new RestoredDirectories(view, stack, request.Deploy.Stack).FindAmbiguousWriter()) is { } writer)
         {
             string name = writer.Service.Spec.Annotations.Name;
             throw Refusal.Precondition(
                 $"service {name} binds {UserText.Short(writer.Path)}, but is not in the backup. The stack has that path on several "
-                + "nodes, so it is unclear whether the service must follow the restored directory to another node. The restore would "
-                + $"remove it; do that first, which keeps its files: swarmctl service rm {name}");
+                + "nodes, so it is unclear which of the restored directories belongs to it. The restore would remove the service; "
+                + $"do that first, which keeps its files: swarmctl service rm {name}");
         }
     }
 
@@ -317,11 +316,15 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
     }
 
     // Data that has moved since the backup does not take the rest to a node that their services exclude.
-    private bool MeetsConstraints(Node? node, BackedUpVolume volume) => node is not null && UsersOf([stack.NameOf(volume)]).All(
+    private bool MeetsConstraints(Node? node, BackedUpVolume volume) => node is not null && UsersOf([volume]).All(
         spec => Feasibility.Fits(TaskRequirements.Of(new Service { Spec = spec }), new NodeState(node), FeasibilityFilters.Constraints));
 
-    private IEnumerable<ServiceSpec> UsersOf(HashSet<string> data) => request.Deploy.Stack.Services.Select(static service => service.Spec)
-        .Where(spec => VolumesOf(spec).Concat(HostBinds.PathsOf(spec.Task)).Any(data.Contains));
+    private IEnumerable<ServiceSpec> UsersOf(List<BackedUpVolume> data) =>
+        request.Deploy.Stack.Services.Select(static service => service.Spec).Where(spec => data.Exists(volume => Uses(spec, volume)));
+
+    // Another service may have had other data at a directory's path, on its own node.
+    private bool Uses(ServiceSpec spec, BackedUpVolume volume) =>
+        stack.IsDirectory(volume) ? volume.Services.Contains(spec.Annotations.Name) : VolumesOf(spec).Contains(stack.NameOf(volume));
 
     private string NodeFor(BackedUpVolume from, ClusterStore store, PlannedDeployment planned)
     {
@@ -332,8 +335,9 @@ internal sealed class RestorePlan(RestoredStack stack, RestoreStackRequest reque
         {
             return known;
         }
-        HashSet<string> together = [.. stack.Manifest.Volumes.Where(volume => volume.NodeName == formerNode).Select(stack.NameOf)];
-        List<ServiceSpec> users = [.. UsersOf(together)];
+        List<BackedUpVolume> ofFormerNode = [.. stack.Manifest.Volumes.Where(volume => volume.NodeName == formerNode)];
+        List<string> together = ofFormerNode.ConvertAll(stack.NameOf);
+        List<ServiceSpec> users = [.. UsersOf(ofFormerNode)];
         if (given is not null)
         {
             var unfit = new SpecProblem { Message = $"the chosen node cannot run the services of {UserText.List(together)} at present" };

@@ -41,26 +41,20 @@ internal sealed class RestoredDirectories(IStoreView view, RestoredStack stack, 
             HostBinds.IsWithin(other.Path, directory.Path) || HostBinds.IsWithin(directory.Path, other.Path);
     }
 
-    /// <summary>
-    /// A service that may be the renamed writer of a directory, and would stay pinned to the files on its former node. Null if there is
-    /// none.
-    /// </summary>
-    /// <param name="targets">All restored directories, with the IDs of their nodes.</param>
-    public (Service Service, string Path)? FindAmbiguousWriter(List<(BackedUpVolume Directory, string NodeId)> targets)
+    /// <summary>A service that may be the renamed writer of a directory, but is not found as that of any; null if there is none.</summary>
+    public (Service Service, string Path)? FindAmbiguousWriter()
     {
-        HashSet<string> settled = [.. targets.SelectMany(target => FindWriters(target.Directory)).Select(static service => service.Id)];
-        List<(Service Service, string Path)> leftBehind = [];
-        foreach ((BackedUpVolume directory, string nodeId) in targets)
+        List<BackedUpVolume> directories = [.. stack.Manifest.Volumes.Where(stack.IsDirectory)];
+        HashSet<string> found = [.. directories.SelectMany(FindWriters).Select(static service => service.Id)];
+        foreach (BackedUpVolume directory in directories)
         {
             (List<Service> named, List<Service> newer) = FindPinned(directory);
-            if (named.Count == 0)
+            if (named.Count == 0 && newer.Find(service => !found.Contains(service.Id)) is { } ambiguous)
             {
-                settled.UnionWith(newer.Where(service => HostBinds.NodeOf(service.Spec) == nodeId).Select(static service => service.Id));
-                leftBehind.AddRange(newer.Select(service => (service, directory.Path)));
+                return (ambiguous, directory.Path);
             }
         }
-        leftBehind.RemoveAll(writer => settled.Contains(writer.Service.Id));
-        return leftBehind.Count > 0 ? leftBehind[0] : null;
+        return null;
     }
 
     /// <summary>Removes the constraints that a project's directory gave to services, if it goes to another node now.</summary>

@@ -103,15 +103,15 @@ internal sealed class BrokerReports
         PartitionState state = topic.Partitions[index];
         bool knowsOfMove = state.Recovered.Any(broker => LastReported(broker, topic, index)?.WasReassigned == true);
         ReportedLog[] logs = ReplicaLogs(metadata, topic, index);
+        IEnumerable<int> others = state.IsRecovering ? metadata.Brokers.Keys.Except(state.Recovered) : [];
         if (knowsOfMove || logs.Length == 0)
         {
-            return new ElectionRisk(knowsOfMove);
+            return new ElectionRisk(knowsOfMove || others.Any(broker => LastReported(broker, topic, index) is { EndOffset: > 0 }));
         }
 
         // Later records on another broker prove a move, also if that broker has since stopped, or was added by the operator.
         ReportedLog[] recovered = Array.FindAll(logs, log => state.Recovered.Contains(log.Broker.Broker));
-        bool hasMoved = state.IsRecovering
-            && metadata.Brokers.Keys.Except(state.Recovered).Any(broker => IsLater(LastReported(broker, topic, index), recovered));
+        bool hasMoved = others.Any(broker => IsLater(LastReported(broker, topic, index), recovered));
 
         ReportedLog longest = Longest(logs);
         bool lacksFirstRecords = longest.End.IsStartUncertain

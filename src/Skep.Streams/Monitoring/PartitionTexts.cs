@@ -71,7 +71,8 @@ internal static class PartitionTexts
             _ when EligibleReplicas.EmptyAfterRecovery(state).ToArray() is [_, ..] empty =>
                 $"{Brokers(empty)} came back without its records after the cluster was recovered, so no replica is known to be complete.",
             _ when state.IsRecovering =>
-                $"the cluster was recovered, so the replica with the longest log is elected {WhenSuspectsAreUp(metadata, state)} "
+                "the cluster was recovered, so its replicas compare their logs. The one with the longest log is elected "
+                + $"{WhenSuspectsAreUp(metadata, state)} "
                 + OtherAwaitedBrokers(metadata, state)
                 + "Keep the old state directory of a former manager: by default, the records are in its directory streams.",
             _ => $"{Brokers([.. state.Suspect])} may have lost the last records. The one with the longest log is elected "

@@ -202,6 +202,18 @@ public sealed class Partitions_after_a_cluster_restore
     }
 
     [Fact]
+    public void Are_known_to_have_moved_if_no_replica_is_left_and_another_broker_has_records()
+    {
+        _managers.Create("a", 1, [3]);
+        _managers.Restore();
+        SetStanding(3, BrokerStanding.Removed);
+
+        BrokerReports reports = Report(new() { EndOffset = 100 }, new());
+
+        Assert.Contains("it was reassigned after", Describe(reports), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Wait_until_every_live_broker_has_listed_its_logs()
     {
         _managers.Create("a", 1, [1, 2]);

@@ -26,19 +26,21 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
     private readonly List<BindSharer> _candidates =
         sharers.FindAll(static sharer => sharer.IsPredecessor) is [_, ..] predecessors ? predecessors : sharers;
 
-    /// <summary>The paths whose node no other service has settled.</summary>
-    public List<string> OwnPaths => [.. Own.Select(static source => source.Path)];
+    /// <summary>The paths to look for on other nodes. Only a predecessor settles where a path is.</summary>
+    public List<string> PathsToSearch => [.. (Sharer is { IsPredecessor: true } ? Own : local).Select(static source => source.Path)];
 
     private BindSharer? Sharer => _candidates.FirstOrDefault();
 
-    private IEnumerable<BindSource> Own => local.Where(source => Sharer?.Paths.Contains(source.Path) != true);
+    private List<BindSource> Own => local.FindAll(IsOwn);
 
     public BindDecision Make(BindSearch search)
     {
-        List<BindHolder> holders = [.. new[] { new BindHolder(here, [.. Own]) }.Concat(search.Found).Where(static h => h.HasData)];
+        List<BindHolder> withData = [.. search.Found.Prepend(new(here, local)).Where(static holder => holder.HasData)];
+        List<BindHolder> holders =
+            [.. withData.Select(holder => holder with { Sources = holder.Sources.FindAll(IsOwn) }).Where(static holder => holder.HasData)];
 
         // A rival drops out only when its node shows that it has no data.
-        List<Node> remaining = rivals.FindAll(rival => holders.Exists(holder => holder.Node.Id == rival.Id)
+        List<Node> remaining = rivals.FindAll(rival => withData.Exists(holder => holder.Node.Id == rival.Id)
             || (rival.Id != here.Id && !search.Found.Exists(found => found.Node.Id == rival.Id)));
         if (remaining.Count > 1)
         {
@@ -46,7 +48,7 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
         }
         if (Sharer is { } sharer)
         {
-            return Join(sharer, holders);
+            return holders.Count > 0 ? JoinWithOwnData(sharer, holders) : Join(sharer, withData);
         }
         if (holders.Count == 0)
         {
@@ -59,11 +61,11 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
         if (complete.Find(holder => holder.Node.Id == here.Id) is { } own)
         {
             // Where the scheduler has put the task says nothing about which copy is the current one.
-            if (complete.Exists(other => IsNewer(other, own)))
+            if (complete.Exists(other => IsNewer(other, own) || HasOtherUsedData(other, here)))
             {
                 return AskToChoose(complete.Select(static holder => holder.Node));
             }
-            bool mayLackData = !Own.All(static source => source.HasData) && search.Silent.Count > 0;
+            bool mayLackData = !Own.TrueForAll(static source => source.HasData) && search.Silent.Count > 0;
             return mayLackData ? StartEmpty(search) : Adopt(own);
         }
         return complete is [var only] ? Adopt(only) : AskToChoose(holders.Select(static holder => holder.Node));
@@ -73,6 +75,10 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
         && other.Sources.Exists(theirs => theirs is { HasData: true, ModifiedAt: not null }
             && own.Sources.Exists(ours => ours.Path == theirs.Path && ours.ModifiedAt is { } modified && modified < theirs.ModifiedAt));
 
+    // It may be an old copy, or the unrelated data of a service that was removed. The times of the files do not tell which.
+    private static bool HasOtherUsedData(BindHolder other, Node chosen) => other.Node.Id != chosen.Id && !ShareMachine(other.Node, chosen)
+        && other.Sources.Exists(static source => source is { HasData: true, UsedAt: not null });
+
     // They see one directory, which may change between their two looks.
     private static bool ShareMachine(Node a, Node b) =>
         SkepMark.BootOf(a.Description) is { } boot && boot == SkepMark.BootOf(b.Description);
@@ -80,16 +86,22 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
     private static IEnumerable<string> PathsWithData(BindHolder holder) =>
         holder.Sources.Where(static source => source.HasData).Select(static source => source.Path);
 
-    private BindDecision Join(BindSharer sharer, List<BindHolder> holders)
-    {
-        if (holders.Count > 0)
-        {
-            bool hasAll = holders.Exists(holder => holder.Node.Id == sharer.Node.Id);
-            return hasAll ? new(sharer.Node.Id) : AskToChoose([sharer.Node, .. holders.Select(static holder => holder.Node)]);
-        }
+    private bool IsOwn(BindSource source) => Sharer?.Paths.Contains(source.Path) != true;
 
-        // One path can have unrelated data on different nodes.
-        List<Node> nodes = [.. _candidates.Select(static candidate => candidate.Node).DistinctBy(static node => node.Id)];
+    private BindDecision JoinWithOwnData(BindSharer sharer, List<BindHolder> holders) =>
+        holders.Exists(holder => holder.Node.Id == sharer.Node.Id)
+            ? new(sharer.Node.Id)
+            : AskToChoose([sharer.Node, .. holders.Select(static holder => holder.Node)]);
+
+    // One path can have unrelated data on different nodes.
+    private BindDecision Join(BindSharer sharer, List<BindHolder> withData)
+    {
+        IEnumerable<BindHolder> others = sharer.IsPredecessor ? [] : withData.Where(other => HasOtherUsedData(other, sharer.Node));
+        List<Node> nodes =
+        [
+            .. _candidates.Select(static candidate => candidate.Node).Concat(others.Select(static other => other.Node))
+                .DistinctBy(static node => node.Id),
+        ];
         return nodes.Count == 1 ? new(sharer.Node.Id) : AskToChoose(nodes);
     }
 

@@ -143,7 +143,7 @@ internal sealed class BindReview
         {
             return [];
         }
-        return ChoiceIn(view).OwnPaths;
+        return ChoiceIn(view).PathsToSearch;
     }
 
     // The paths that an update has given to a service that has run, and that its node lacks.

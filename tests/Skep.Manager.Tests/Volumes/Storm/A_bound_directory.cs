@@ -244,6 +244,66 @@ public sealed class A_bound_directory : AgentCluster
     });
 
     [Fact]
+    public Task A_service_whose_predecessor_was_removed_does_not_join_another_with_that_path() => RunAsync(() =>
+    {
+        StackService photos = BindOn("n3", "photos", target: "/photos");
+        Deploy([BindOn("n2", "uploads"), photos]);
+        Deploy([photos], prune: true);
+
+        StartDeployment([BindOn(node: null, "renamed"), photos]);
+        Run(10);
+        Assert.Contains("several nodes have data", AdviceFor("renamed"), StringComparison.Ordinal);
+
+        // Nor if that node falls silent.
+        Agents["n2"].Disconnect();
+        Run(10);
+        Assert.Single(Containers);
+        Agents["n2"].Connect();
+        Change("renamed", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n2");
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Theory]
+    [InlineData("n1", "n2")]
+    [InlineData("n2", "n1")]
+    public Task Services_that_are_created_again_wait_for_a_choice_between_the_directories_they_used(string first, string second) =>
+        RunAsync(() =>
+        {
+            Cluster.Drain("n3");
+            Deploy([BindOn(first, "uploads"), BindOn(second, "photos", target: "/photos")]);
+            Deploy([Shop.Service("gateway")], prune: true);
+            Run(3);
+
+            StartDeployment([BindOn(node: null, "uploads"), BindOn(node: null, "photos", target: "/photos")], prune: true);
+            Run(10);
+
+            Assert.Contains("several nodes have data", AdviceFor("uploads"), StringComparison.Ordinal);
+            Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = first);
+            RunUntilWritten(StormStack.FilesPath);
+            Run(5);
+            Assert.Contains("several nodes have data", AdviceFor("photos"), StringComparison.Ordinal);
+            Change("photos", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = second);
+            RunUntilWritten("/photos");
+        });
+
+    [Fact]
+    public Task A_new_service_joins_one_that_has_moved_once_the_old_copy_is_deleted() => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string home = NodeOfTask("uploads"), target = Nodes.First(node => node != home);
+        MoveByHand(target);
+        Change("uploads", static spec => spec.Replicated.Replicas = 0);
+        StartDeployment([(_file with { Writers = 0 }).WithBind, BindOn(node: null, "indexer")]);
+        Run(5);
+        Assert.Contains("several nodes have data", AdviceFor("indexer"), StringComparison.Ordinal);
+
+        _ = Disks.Unmount((home, StormStack.Directory));
+        RunUntilWritten(StormStack.FilesPath);
+
+        Assert.Equal(target, NodeOfTask("indexer"));
+    });
+
+    [Fact]
     public Task A_shared_bind_does_not_lead_a_service_away_from_its_own_data() => RunAsync(() =>
     {
         Deploy(_file.WithBind);

@@ -8,7 +8,7 @@ using Kind = Skep.V1.BindSource.Types.Kind;
 namespace Skep.Manager.Volumes;
 
 /// <summary>The node of another service that is pinned to some of the same directories.</summary>
-/// <param name="IsPredecessor">Whether a deployment has stopped it for the service, which is then that one renamed.</param>
+/// <param name="IsPredecessor">Whether a deployment has stopped it for this service alone, which is then that one renamed.</param>
 internal sealed record BindSharer(Node Node, List<string> Paths, bool IsPredecessor);
 
 /// <summary>

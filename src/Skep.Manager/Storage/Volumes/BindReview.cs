@@ -184,13 +184,23 @@ internal sealed class BindReview
             let node = view.Get<Node>(nodeId)
             where shared.Count > 0 && node is not null && StoredVolumes.HasHadEngine(view, node) && Fits(node)
             orderby nodeId != _node.Id
-            select new BindSharer(node, shared, IsPredecessor(other));
+            select new BindSharer(node, shared, IsPredecessor(view, other));
         List<Node> rivals = [.. ServiceData.Of(view, _service).RivalNodeIds.Select(view.Get<Node>).OfType<Node>()];
         return new(_service.Spec, _node, _local, [.. sharers], rivals);
     }
 
-    private bool IsPredecessor(Service other) =>
-        other.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.StoppedFor) == _service.Spec.Annotations.Name;
+    // The label names only the first of the services that wait for the other's stop. Among several, any may be the renamed one.
+    private bool IsPredecessor(IStoreView view, Service other)
+    {
+        if (other.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.StoppedFor) != _service.Spec.Annotations.Name
+            || StackLabels.StackOf(other.Spec.Annotations) is not { } stack)
+        {
+            return false;
+        }
+        List<StoredStep> steps = [.. SharedKinds.Deployments.Find(view, SharedKinds.KeyOfStack(stack))?.Steps ?? []];
+        int stop = steps.FindIndex(step => step.Takeover is not null && step.ServiceId == other.Id);
+        return steps.Count(step => step.DependsOn.Any(dependency => dependency.Step == stop)) <= 1;
+    }
 
     private void Pin(WriteTransaction tx, string nodeId)
     {

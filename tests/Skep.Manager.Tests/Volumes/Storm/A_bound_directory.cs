@@ -263,6 +263,21 @@ public sealed class A_bound_directory : AgentCluster
         RunUntilWritten(StormStack.FilesPath);
     });
 
+    [Fact]
+    public Task Neither_of_two_new_services_is_taken_for_the_successor_of_the_one_that_is_left() => RunAsync(() =>
+    {
+        StackService photos = BindOn("n3", "photos", target: "/photos");
+        Deploy([BindOn("n2", "uploads"), photos]);
+        Deploy([photos], prune: true);
+
+        StartDeployment([BindOn(node: null, "files"), BindOn(node: null, "pictures", target: "/photos")], prune: true);
+        Run(15);
+
+        Assert.Empty(Containers);
+        Assert.Contains("several nodes have data", AdviceFor("files"), StringComparison.Ordinal);
+        Assert.Contains("several nodes have data", AdviceFor("pictures"), StringComparison.Ordinal);
+    });
+
     [Theory]
     [InlineData("n1", "n2")]
     [InlineData("n2", "n1")]

@@ -11,7 +11,8 @@ namespace Skep.Manager.Tests.Volumes;
 internal sealed class SimulatedDisks(TimeProvider time)
 {
     private readonly Dictionary<(string Node, string Volume), string> _claims = [];
-    private readonly Dictionary<(string Node, string Volume), (int Number, long Writes)> _activations = [];
+    private readonly Dictionary<(string Node, string Volume), (int Number, long Writes, long ModifiedAt)> _activations = [];
+    private readonly Dictionary<(string Volume, long Writes), long> _timesOfCopies = [];
     private int _activationCount;
     private readonly Dictionary<(string Node, string Volume), Session> _latest = [];
 
@@ -50,11 +51,19 @@ internal sealed class SimulatedDisks(TimeProvider time)
     public void Mark((string Node, string Volume) key, VolumeIdentity identity) => Identities[key] =
         (KeepsFirstIdentity ? Identities.FirstOrDefault(known => known.Key.Volume == key.Volume).Value : null) ?? identity;
 
-    /// <summary>Orders the last writes to directories. One after a restore is later than all before it, although it has fewer.</summary>
-    public long ModifiedAt((string Node, string Volume) key) =>
-        _activations.TryGetValue(key, out (int Number, long Writes) last) && Data[key] > last.Writes
-            ? (last.Number * 1_000_000L) + Data[key]
-            : Data[key];
+    /// <summary>
+    /// Orders the last writes to directories. Restored files keep their times, and a write after a restore is later than all before it,
+    /// although there are fewer.
+    /// </summary>
+    public long ModifiedAt((string Node, string Volume) key)
+    {
+        long writes = Data.GetValueOrDefault(key);
+        if (!_activations.TryGetValue(key, out (int Number, long Writes, long ModifiedAt) last) || writes < last.Writes)
+        {
+            return writes;
+        }
+        return writes == last.Writes ? last.ModifiedAt : (last.Number * 1_000_000L) + writes;
+    }
 
     /// <returns>What brings the volume back.</returns>
     public Action Unmount((string Node, string Volume) key)
@@ -88,6 +97,10 @@ internal sealed class SimulatedDisks(TimeProvider time)
         public async Task<VolumeStepResult> RunAsync(VolumeStep step, DataSource? input, DataSink? output, CancellationToken ct)
         {
             long read = Content;
+            if (output is not null)
+            {
+                disks._timesOfCopies[(key.Volume, read)] = disks.ModifiedAt(key);
+            }
             await disks.BeforeStep(step.Action, ct);
             await (input?.Invoke(ReceiveAsync, ct) ?? Task.Delay(TimeSpan.FromMilliseconds(200), time, ct));
             if (!disks.IsReachable(key.Node))
@@ -140,7 +153,8 @@ internal sealed class SimulatedDisks(TimeProvider time)
                 case StepAction.Activate:
                     disks._claims.Remove(key);
                     (disks.Data[(key.Node, step.ReplacedVolume)], disks.Data[key]) = (Content, _staged);
-                    disks._activations[key] = (++disks._activationCount, _staged);
+                    long modifiedAt = disks._timesOfCopies.GetValueOrDefault((key.Volume, _staged), _staged);
+                    disks._activations[key] = (++disks._activationCount, _staged, modifiedAt);
                     disks.OnActivation?.Invoke(_staged);
                     break;
                 case StepAction.Discard when disks._claims.GetValueOrDefault(key) == Operation:

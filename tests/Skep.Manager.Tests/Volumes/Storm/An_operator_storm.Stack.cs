@@ -30,6 +30,7 @@ public sealed partial class An_operator_storm
     [InlineData(24854209)] // restores a renamed service's directory to another node, and deploys before that service is pruned
     [InlineData(19697867)] // restores the cluster, and then finds a directory missing for which a task already waits
     [InlineData(67185514)] // restores the cluster while the node to which a directory has moved lacks its disk
+    [InlineData(66142689)] // restores the cluster just after a directory was restored, while another node has an old copy
     public Task Loses_no_write_when_the_stack_is_rolled_back_stopped_backed_up_and_restored(int seed) => RunAsync(() =>
     {
         EnableStackBackups();

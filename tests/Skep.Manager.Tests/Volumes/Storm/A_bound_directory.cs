@@ -1,4 +1,3 @@
-using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Tests.Stacks;
@@ -9,7 +8,7 @@ using Skep.V1;
 namespace Skep.Manager.Tests.Volumes;
 
 [Collection<WithRealAgents>]
-public sealed class A_bound_directory : AgentCluster
+public sealed partial class A_bound_directory : AgentCluster
 {
     private readonly StormStack _file = new();
 
@@ -53,151 +52,6 @@ public sealed class A_bound_directory : AgentCluster
         Assert.Empty(Containers);
     });
 
-    [Theory]
-    [InlineData("responds", "has newer files on {0} than on {1}.*skep.bind-node={0}")]
-    [InlineData("has a stopped engine", "{0} may have newer data. Start that node and its engine")]
-    [InlineData("cannot be asked", "{0} cannot be asked for newer data.*skep.bind-node=NODE_ID")]
-    public Task A_cluster_restored_from_before_its_move_does_not_return_to_the_old_copy(string newNode, string advice) => RunAsync(() =>
-    {
-        Deploy(_file.WithBind);
-        string home = NodeOfTask("uploads"), target = Nodes.First(node => node != home);
-        Snapshot backup = BackUpCluster();
-        MoveByHand(target);
-
-        RestoreStore(backup);
-        CannotBeAsked.Add(newNode == "cannot be asked" ? target : "");
-        Cluster.Change(target, node => node.Description.Engine.EngineVersion = newNode == "has a stopped engine" ? "" : "28.0.0");
-        Run(10);
-
-        Assert.Matches(string.Format(CultureInfo.InvariantCulture, advice, target, home), AdviceFor("uploads"));
-        Cluster.Change(target, static node => node.Description.Engine.EngineVersion = "28.0.0");
-        Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = target);
-        RunUntilWritten(StormStack.FilesPath);
-    });
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task Nor_does_it_while_the_new_node_lacks_the_disk(bool hasMountPoint) => RunAsync(() =>
-    {
-        Deploy(_file.WithBind);
-        string target = Nodes.First(node => node != NodeOfTask("uploads"));
-        Snapshot backup = BackUpCluster();
-        MoveByHand(target);
-        Agents[target].Engine.KillAll();
-        Action mount = Disks.Unmount((target, StormStack.Directory));
-        if (hasMountPoint)
-        {
-            Disks.Data[(target, StormStack.Directory)] = 0;
-        }
-
-        RestoreStore(backup);
-        Run(10);
-
-        Assert.Empty(Containers);
-        string summary = Assert.Single(ObserveIncidents(seconds: 40)).Summary;
-        Assert.Contains($"has used /srv/files on {target}, where no files are found now", summary, StringComparison.Ordinal);
-        mount();
-        Run(5);
-        Assert.Contains($"has newer files on {target}", AdviceFor("uploads"), StringComparison.Ordinal);
-        Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = target);
-        RunUntilWritten(StormStack.FilesPath);
-    });
-
-    [Fact]
-    public Task A_restored_cluster_does_not_advise_touching_a_directory_that_was_deleted() => RunAsync(() =>
-    {
-        Deploy(_file.WithBind);
-        string home = NodeOfTask("uploads");
-        Snapshot backup = BackUpCluster();
-        MoveByHand(Nodes.First(node => node != home));
-        _ = Disks.Unmount((home, StormStack.Directory));
-
-        RestoreStore(backup);
-        Run(10);
-
-        Assert.Contains($"To continue on {home}, copy the directory /srv/files to it", AdviceFor("uploads"), StringComparison.Ordinal);
-    });
-
-    [Fact]
-    public Task A_restored_cluster_does_not_wait_for_the_copy_that_was_deleted_after_a_move() => RunAsync(() =>
-    {
-        Deploy(_file.WithBind);
-        string home = NodeOfTask("uploads"), target = Nodes.First(node => node != home);
-        MoveByHand(target);
-        _ = Disks.Unmount((home, StormStack.Directory));
-        Snapshot backup = BackUpCluster();
-        Agents[target].Engine.KillAll();
-
-        RestoreStore(backup);
-
-        RunUntilWritten(StormStack.FilesPath);
-    });
-
-    [Fact]
-    public Task A_service_that_is_renamed_after_such_a_restore_does_not_return_to_it_either() => RunAsync(() =>
-    {
-        Deploy(_file.WithBind);
-        string target = Nodes.First(node => node != NodeOfTask("uploads"));
-        Snapshot backup = BackUpCluster();
-        Change("uploads", static spec => spec.Replicated.Replicas = 0);
-        RunUntil(() => !Containers.Any());
-        Disks.Data[(target, StormStack.Directory)] = ++Acknowledged[StormStack.FilesPath];
-
-        RestoreStore(backup);
-        Run(10);
-        StartDeployment((_file with { Uploads = "renamed" }).WithBind, prune: true);
-        Run(15);
-
-        Assert.Contains($"has newer files on {target}", AdviceFor("renamed"), StringComparison.Ordinal);
-        Change("renamed", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = target);
-        RunUntilWritten(StormStack.FilesPath);
-    });
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public Task That_was_missing_at_the_backup_of_the_cluster_is_a_problem_only_if_it_still_is(bool returns) => RunAsync(() =>
-    {
-        Deploy(_file.WithBind);
-        string home = NodeOfTask("uploads");
-        Agents[home].Engine.KillAll();
-        Action mount = Disks.Unmount((home, StormStack.Directory));
-        Run(10);
-        Snapshot backup = BackUpCluster();
-        if (returns)
-        {
-            mount();
-            RunUntilWritten(StormStack.FilesPath);
-            Run(20);
-        }
-
-        Agents[home].Disconnect();
-        RestoreStore(backup);
-        Agents[home].Connect();
-        Run(20);
-
-        Assert.Equal(returns ? 0 : 1, Problems.Count(static text => text.Contains("/srv/files is missing", StringComparison.Ordinal)));
-    });
-
-    [Fact]
-    public Task After_a_restore_it_waits_until_the_former_managers_have_joined_again() => RunAsync(() =>
-    {
-        Deploy(_file.WithBind);
-        string other = Nodes.First(node => node != NodeOfTask("uploads"));
-        Snapshot backup = BackUpCluster();
-        Change("uploads", static spec => spec.Replicated.Replicas = 0);
-        RunUntil(() => !Containers.Any());
-
-        RestoreStore(backup, new Node { Description = new() { Hostname = "manager-2", Engine = new() { EngineVersion = "28.0.0" } } });
-        Run(10);
-
-        Assert.Empty(Containers);
-        Assert.Contains("the former managers may have newer data: manager-2. Join them", AdviceFor("uploads"), StringComparison.Ordinal);
-        Cluster.Change(other, static node => node.Description.Hostname = "manager-2");
-        RunUntilWritten(StormStack.FilesPath);
-    });
-
     [Fact]
     public Task A_bind_is_not_adopted_while_another_container_writes_to_it() => RunAsync(() =>
     {
@@ -211,111 +65,6 @@ public sealed class A_bound_directory : AgentCluster
 
         Agents["n3"].Engine.ForeignWriter = "";
         RunUntilWritten(StormStack.FilesPath);
-    });
-
-    [Theory]
-    [InlineData("n2")]
-    [InlineData("n3")]
-    public Task A_renamed_service_gets_its_own_directory_if_another_has_that_path_on_another_node(string home) => RunAsync(() =>
-    {
-        string elsewhere = home == "n2" ? "n3" : "n2";
-        Deploy([BindOn(home, "uploads"), BindOn(elsewhere, "photos", target: "/photos")]);
-
-        Deploy([BindOn(node: null, "renamed"), BindOn(elsewhere, "photos", target: "/photos")], prune: true);
-
-        Assert.Equal(home, NodeOfTask("renamed"));
-    });
-
-    [Fact]
-    public Task Two_services_with_one_path_on_two_nodes_wait_for_a_choice_if_both_are_renamed() => RunAsync(() =>
-    {
-        Deploy([BindOn("n2", "uploads"), BindOn("n3", "photos", target: "/photos")]);
-
-        StartDeployment([BindOn(node: null, "renamed"), BindOn(node: null, "pictures", target: "/photos")], prune: true);
-        Run(15);
-
-        Assert.Empty(Containers);
-        Assert.Matches(@"several nodes have data in /srv/files: .*n2 \(n2\).*skep.bind-node=NODE_ID", AdviceFor("renamed"));
-        Change("renamed", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n2");
-        RunUntilWritten(StormStack.FilesPath);
-        Assert.Contains("several nodes have data", AdviceFor("pictures"), StringComparison.Ordinal);
-        Change("pictures", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n3");
-        RunUntilWritten("/photos");
-    });
-
-    [Fact]
-    public Task A_service_whose_predecessor_was_removed_does_not_join_another_with_that_path() => RunAsync(() =>
-    {
-        StackService photos = BindOn("n3", "photos", target: "/photos");
-        Deploy([BindOn("n2", "uploads"), photos]);
-        Deploy([photos], prune: true);
-
-        StartDeployment([BindOn(node: null, "renamed"), photos]);
-        Run(10);
-        Assert.Contains("several nodes have data", AdviceFor("renamed"), StringComparison.Ordinal);
-
-        // Nor if that node falls silent.
-        Agents["n2"].Disconnect();
-        Run(10);
-        Assert.Single(Containers);
-        Agents["n2"].Connect();
-        Change("renamed", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n2");
-        RunUntilWritten(StormStack.FilesPath);
-    });
-
-    [Fact]
-    public Task Neither_of_two_new_services_is_taken_for_the_successor_of_the_one_that_is_left() => RunAsync(() =>
-    {
-        StackService photos = BindOn("n3", "photos", target: "/photos");
-        Deploy([BindOn("n2", "uploads"), photos]);
-        Deploy([photos], prune: true);
-
-        StartDeployment([BindOn(node: null, "files"), BindOn(node: null, "pictures", target: "/photos")], prune: true);
-        Run(15);
-
-        Assert.Empty(Containers);
-        Assert.Contains("several nodes have data", AdviceFor("files"), StringComparison.Ordinal);
-        Assert.Contains("several nodes have data", AdviceFor("pictures"), StringComparison.Ordinal);
-    });
-
-    [Theory]
-    [InlineData("n1", "n2")]
-    [InlineData("n2", "n1")]
-    public Task Services_that_are_created_again_wait_for_a_choice_between_the_directories_they_used(string first, string second) =>
-        RunAsync(() =>
-        {
-            Cluster.Drain("n3");
-            Deploy([BindOn(first, "uploads"), BindOn(second, "photos", target: "/photos")]);
-            Deploy([Shop.Service("gateway")], prune: true);
-            Run(3);
-
-            StartDeployment([BindOn(node: null, "uploads"), BindOn(node: null, "photos", target: "/photos")], prune: true);
-            Run(10);
-
-            Assert.Contains("several nodes have data", AdviceFor("uploads"), StringComparison.Ordinal);
-            Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = first);
-            RunUntilWritten(StormStack.FilesPath);
-            Run(5);
-            Assert.Contains("several nodes have data", AdviceFor("photos"), StringComparison.Ordinal);
-            Change("photos", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = second);
-            RunUntilWritten("/photos");
-        });
-
-    [Fact]
-    public Task A_new_service_joins_one_that_has_moved_once_the_old_copy_is_deleted() => RunAsync(() =>
-    {
-        Deploy(_file.WithBind);
-        string home = NodeOfTask("uploads"), target = Nodes.First(node => node != home);
-        MoveByHand(target);
-        Change("uploads", static spec => spec.Replicated.Replicas = 0);
-        StartDeployment([(_file with { Writers = 0 }).WithBind, BindOn(node: null, "indexer")]);
-        Run(5);
-        Assert.Contains("several nodes have data", AdviceFor("indexer"), StringComparison.Ordinal);
-
-        _ = Disks.Unmount((home, StormStack.Directory));
-        RunUntilWritten(StormStack.FilesPath);
-
-        Assert.Equal(target, NodeOfTask("indexer"));
     });
 
     [Fact]
@@ -562,17 +311,6 @@ public sealed class A_bound_directory : AgentCluster
         RunUntilWritten(StormStack.FilesPath);
         Assert.Empty(Problems);
     });
-
-    // The writes are counted by the path in the container.
-    private StackService BindOn(string? node, string name, string target = StormStack.FilesPath) =>
-        (_file with { Uploads = name }).WithBind.With(spec =>
-        {
-            spec.Task.Container.Mounts[0].Target = target;
-            if (node is not null)
-            {
-                spec.Annotations.Labels[SkepLabels.BindNode.Name] = node;
-            }
-        });
 
     private void MoveByHand(string target)
     {

@@ -1,0 +1,125 @@
+using Skep.Manager.Tests.Stacks;
+using Skep.Specs.Labels;
+using Skep.V1;
+
+namespace Skep.Manager.Tests.Volumes;
+
+// When several nodes have used its path, for unrelated data or for an old copy.
+public sealed partial class A_bound_directory
+{
+    [Theory]
+    [InlineData("n2")]
+    [InlineData("n3")]
+    public Task A_renamed_service_gets_its_own_directory_if_another_has_that_path_on_another_node(string home) => RunAsync(() =>
+    {
+        string elsewhere = home == "n2" ? "n3" : "n2";
+        Deploy([BindOn(home, "uploads"), BindOn(elsewhere, "photos", target: "/photos")]);
+
+        Deploy([BindOn(node: null, "renamed"), BindOn(elsewhere, "photos", target: "/photos")], prune: true);
+
+        Assert.Equal(home, NodeOfTask("renamed"));
+    });
+
+    [Fact]
+    public Task Two_services_with_one_path_on_two_nodes_wait_for_a_choice_if_both_are_renamed() => RunAsync(() =>
+    {
+        Deploy([BindOn("n2", "uploads"), BindOn("n3", "photos", target: "/photos")]);
+
+        StartDeployment([BindOn(node: null, "renamed"), BindOn(node: null, "pictures", target: "/photos")], prune: true);
+        Run(15);
+
+        Assert.Empty(Containers);
+        Assert.Matches(@"several nodes have data in /srv/files: .*n2 \(n2\).*skep.bind-node=NODE_ID", AdviceFor("renamed"));
+        Change("renamed", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n2");
+        RunUntilWritten(StormStack.FilesPath);
+        Assert.Contains("several nodes have data", AdviceFor("pictures"), StringComparison.Ordinal);
+        Change("pictures", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n3");
+        RunUntilWritten("/photos");
+    });
+
+    [Fact]
+    public Task A_service_whose_predecessor_was_removed_does_not_join_another_with_that_path() => RunAsync(() =>
+    {
+        StackService photos = BindOn("n3", "photos", target: "/photos");
+        Deploy([BindOn("n2", "uploads"), photos]);
+        Deploy([photos], prune: true);
+
+        StartDeployment([BindOn(node: null, "renamed"), photos]);
+        Run(10);
+        Assert.Contains("several nodes have data", AdviceFor("renamed"), StringComparison.Ordinal);
+
+        // Nor if that node falls silent.
+        Agents["n2"].Disconnect();
+        Run(10);
+        Assert.Single(Containers);
+        Agents["n2"].Connect();
+        Change("renamed", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n2");
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task Neither_of_two_new_services_is_taken_for_the_successor_of_the_one_that_is_left() => RunAsync(() =>
+    {
+        StackService photos = BindOn("n3", "photos", target: "/photos");
+        Deploy([BindOn("n2", "uploads"), photos]);
+        Deploy([photos], prune: true);
+
+        StartDeployment([BindOn(node: null, "files"), BindOn(node: null, "pictures", target: "/photos")], prune: true);
+        Run(15);
+
+        Assert.Empty(Containers);
+        Assert.Contains("several nodes have data", AdviceFor("files"), StringComparison.Ordinal);
+        Assert.Contains("several nodes have data", AdviceFor("pictures"), StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData("n1", "n2")]
+    [InlineData("n2", "n1")]
+    public Task Services_that_are_created_again_wait_for_a_choice_between_the_directories_they_used(string first, string second) =>
+        RunAsync(() =>
+        {
+            Cluster.Drain("n3");
+            Deploy([BindOn(first, "uploads"), BindOn(second, "photos", target: "/photos")]);
+            Deploy([Shop.Service("gateway")], prune: true);
+            Run(3);
+
+            StartDeployment([BindOn(node: null, "uploads"), BindOn(node: null, "photos", target: "/photos")], prune: true);
+            Run(10);
+
+            Assert.Contains("several nodes have data", AdviceFor("uploads"), StringComparison.Ordinal);
+            Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = first);
+            RunUntilWritten(StormStack.FilesPath);
+            Run(5);
+            Assert.Contains("several nodes have data", AdviceFor("photos"), StringComparison.Ordinal);
+            Change("photos", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = second);
+            RunUntilWritten("/photos");
+        });
+
+    [Fact]
+    public Task A_new_service_joins_one_that_has_moved_once_the_old_copy_is_deleted() => RunAsync(() =>
+    {
+        Deploy(_file.WithBind);
+        string home = NodeOfTask("uploads"), target = Nodes.First(node => node != home);
+        MoveByHand(target);
+        Change("uploads", static spec => spec.Replicated.Replicas = 0);
+        StartDeployment([(_file with { Writers = 0 }).WithBind, BindOn(node: null, "indexer")]);
+        Run(5);
+        Assert.Contains("several nodes have data", AdviceFor("indexer"), StringComparison.Ordinal);
+
+        _ = Disks.Unmount((home, StormStack.Directory));
+        RunUntilWritten(StormStack.FilesPath);
+
+        Assert.Equal(target, NodeOfTask("indexer"));
+    });
+
+    // The writes are counted by the path in the container.
+    private StackService BindOn(string? node, string name, string target = StormStack.FilesPath) =>
+        (_file with { Uploads = name }).WithBind.With(spec =>
+        {
+            spec.Task.Container.Mounts[0].Target = target;
+            if (node is not null)
+            {
+                spec.Annotations.Labels[SkepLabels.BindNode.Name] = node;
+            }
+        });
+}

@@ -82,6 +82,10 @@ internal sealed class Worker : IAsyncDisposable
     /// </summary>
     public void Resume()
     {
+        // Before any task can start and record a later use.
+        IEnumerable<SwarmTask> started = _store.Tasks.Where(static t => t.Status is not null && TaskManager.HasStarted(t));
+        Task noting = Volumes?.NoteResumedAsync(started) ?? Task.CompletedTask;
+        _background.Run(() => noting);
         foreach (SwarmTask task in _store.Tasks.OrderByDescending(static t => t.DesiredState))
         {
             TakeOn(task.Clone());

@@ -39,9 +39,18 @@ internal sealed class DirectoryUses
     public Timestamp? LastUseOf(string path) => _usedAt.GetValueOrDefault(path);
 
     /// <summary>Completes when the use is on disk. A full disk does not keep the task from starting.</summary>
-    public async Task AddAsync(List<string> paths)
+    public Task AddAsync(List<string> paths)
     {
-        if (paths.Count == 0)
+        var now = _time.GetUtcNow().ToTimestamp();
+        return WriteAsync(paths.ConvertAll(path => new BindSource { Path = path, UsedAt = now }));
+    }
+
+    /// <summary>Adds the uses of the directories that have none recorded.</summary>
+    public Task AddMissedAsync(IEnumerable<BindSource> uses) => WriteAsync([.. uses.Where(use => LastUseOf(use.Path) is null)]);
+
+    private async Task WriteAsync(List<BindSource> uses)
+    {
+        if (uses.Count == 0)
         {
             return;
         }
@@ -49,8 +58,7 @@ internal sealed class DirectoryUses
         await _turn.WaitAsync();
         try
         {
-            var now = _time.GetUtcNow().ToTimestamp();
-            paths.ForEach(path => _usedAt[path] = now);
+            uses.ForEach(use => _usedAt[use.Path] = use.UsedAt);
             ForgetOldest();
             IEnumerable<BindSource> all = _usedAt.Select(static use => new BindSource { Path = use.Key, UsedAt = use.Value });
             WholeFile.Write(_file, new BindSourceList { Paths = { all } }.ToByteArray());

@@ -71,6 +71,14 @@ internal sealed class VolumeReports(
     /// <summary>Records the use of a task's directories, before it can write to them.</summary>
     public Task NoteStartAsync(SwarmTask task) => uses.AddAsync(BindsOf(task));
 
+    /// <summary>Records the uses that a full disk or an earlier release has left out.</summary>
+    /// <param name="running">The tasks that ran when the agent stopped. That may be long ago, so their own times count.</param>
+    public Task NoteResumedAsync(IEnumerable<SwarmTask> running) => uses.AddMissedAsync(
+        from task in running
+        where task.Status.Timestamp is not null
+        from path in BindsOf(task)
+        select new BindSource { Path = path, UsedAt = task.Status.Timestamp });
+
     /// <summary>What the node has at the sources of binds, and when its tasks last used them. It must have an engine.</summary>
     public async Task<List<BindSource>> InspectPathsAsync(IEnumerable<string> paths, CancellationToken ct)
     {

@@ -1,3 +1,4 @@
+using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Agent.Volumes;
@@ -48,6 +49,16 @@ public sealed class DirectoryUsesTests : IDisposable
         await uses.AddAsync(["/srv/b"]);
 
         Assert.NotNull(Open().LastUseOf("/srv/a"));
+    }
+
+    [Fact]
+    public async Task A_missed_use_does_not_replace_a_recorded_one()
+    {
+        await Open().AddAsync(["/srv/a"]);
+
+        await Open().AddMissedAsync([new() { Path = "/srv/a", UsedAt = _time.GetUtcNow().AddHours(1).ToTimestamp() }]);
+
+        Assert.Equal(_time.GetUtcNow(), Open().LastUseOf("/srv/a")?.ToDateTimeOffset());
     }
 
     [Fact]

@@ -33,7 +33,23 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
 
     private List<BindSource> Own => local.FindAll(IsOwn);
 
-    public BindDecision Make(BindSearch search)
+    /// <param name="absentUsers">The nodes that have not responded, and on which a service has had one of the paths.</param>
+    public BindDecision Make(BindSearch search, List<Node> absentUsers)
+    {
+        BindDecision decision = Choose(search);
+        IEnumerable<Node> known =
+            [here, .. search.Found.Select(static holder => holder.Node), .. _candidates.Select(static sharer => sharer.Node)];
+        if (known.FirstOrDefault(node => node.Id == decision.NodeId) is not { } chosen)
+        {
+            return decision;
+        }
+
+        // They may have the service's data, and the chosen node an old copy or that of another service.
+        List<Node> others = absentUsers.FindAll(node => node.Id != chosen.Id && !ShareMachine(node, chosen));
+        return others.Count == 0 ? decision : AskToChoose([chosen, .. others]);
+    }
+
+    private BindDecision Choose(BindSearch search)
     {
         List<BindHolder> withData = [.. search.Found.Prepend(new(here, local)).Where(static holder => holder.HasData)];
         List<BindHolder> holders =
@@ -117,7 +133,7 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
             holder.Node.Id);
     }
 
-    // Nodes that cannot be asked keep no existing directory from being used, or a large cluster would always wait.
+    // A directory that exists is used although some nodes cannot be asked, or a large cluster would always wait.
     private BindDecision StartEmpty(BindSearch search)
     {
         List<BindSource> missing = local.FindAll(static source => source.Kind == Kind.Missing);

@@ -67,7 +67,7 @@ internal sealed class BindReview
         string? nodeId = PinnedNodeId;
         if (nodeId is null)
         {
-            BindDecision decision = IsRunning ? new(_node.Id) : ChoiceIn(tx).Make(search);
+            BindDecision decision = IsRunning ? new(_node.Id) : Choose(tx, search);
             (nodeId, instructions.WaitReason) = (decision.NodeId, decision.WaitReason);
             ServiceData.Change(tx, _service, found =>
             {
@@ -108,6 +108,8 @@ internal sealed class BindReview
             instructions.WaitReason = reason;
             return true;
         }
+
+        DirectoryUsers.Add(tx, _node, _local.Where(static source => source.Kind == Kind.Directory).Select(static source => source.Path));
 
         // A service whose spec names the node from the start has not been through Pin.
         Dictionary<string, ulong> known = ServiceData.Of(tx, _service).Directories.Count == 0 ? DirectoriesKnownOn(tx, nodeId) : [];
@@ -174,6 +176,13 @@ internal sealed class BindReview
     private bool Fits(Node node) =>
         Feasibility.Fits(TaskRequirements.Of(_task), new NodeState(node), FeasibilityFilters.Constraints | FeasibilityFilters.Platform);
 
+    private BindDecision Choose(IStoreView view, BindSearch search)
+    {
+        BindChoice choice = ChoiceIn(view);
+        List<string> paths = choice.PathsToSearch;
+        return choice.Make(search, [.. search.Silent.Concat(search.Unchecked).Where(node => DirectoryUsers.HasUsed(view, node, paths))]);
+    }
+
     private BindChoice ChoiceIn(IStoreView view)
     {
         IEnumerable<BindSharer> sharers =
@@ -190,6 +199,7 @@ internal sealed class BindReview
     }
 
     // The label names only the first of the services that wait for the other's stop. Among several, any may be the renamed one.
+    // A later deployment has no such step, and cannot tell how many there were.
     private bool IsPredecessor(IStoreView view, Service other)
     {
         if (other.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.StoppedFor) != _service.Spec.Annotations.Name
@@ -199,7 +209,7 @@ internal sealed class BindReview
         }
         List<StoredStep> steps = [.. SharedKinds.Deployments.Find(view, SharedKinds.KeyOfStack(stack))?.Steps ?? []];
         int stop = steps.FindIndex(step => step.Takeover is not null && step.ServiceId == other.Id);
-        return steps.Count(step => step.DependsOn.Any(dependency => dependency.Step == stop)) <= 1;
+        return stop >= 0 && steps.Count(step => step.DependsOn.Any(dependency => dependency.Step == stop)) <= 1;
     }
 
     private void Pin(WriteTransaction tx, string nodeId)

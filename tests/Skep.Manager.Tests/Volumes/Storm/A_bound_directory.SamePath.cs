@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Skep.Manager.Tests.Stacks;
 using Skep.Specs.Labels;
 using Skep.V1;
@@ -57,6 +58,85 @@ public sealed partial class A_bound_directory
         RunUntilWritten(StormStack.FilesPath);
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_new_service_does_not_get_the_data_of_another_while_its_own_node_is_down(bool otherRemains) => RunAsync(() =>
+    {
+        StackService photos = BindOn("n3", "photos", target: "/photos");
+        StackService remaining = otherRemains ? photos : Shop.Service("gateway");
+        Deploy([BindOn("n2", "uploads"), photos]);
+        Deploy([remaining], prune: true);
+        Run(3);
+        SwitchOff("n2");
+
+        StartDeployment([BindOn(node: null, "renamed"), remaining]);
+
+        const string Reason = "several nodes have data in /srv/files: n3 (n3), n2 (n2)";
+        Assert.Contains(ObserveIncidents(seconds: 40), static incident => incident.Summary.Contains(Reason, StringComparison.Ordinal));
+        Cluster.Set("n2", NodeStatus.Types.State.Ready);
+        Agents["n2"].Connect();
+        Change("renamed", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n2");
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_service_that_is_created_again_does_not_return_to_the_old_copy_while_its_node_is_down() => RunAsync(() =>
+    {
+        Deploy([BindOn("n2", "uploads")]);
+        MoveByHand("n3");
+        Deploy([Shop.Service("gateway")], prune: true);
+        Run(3);
+        SwitchOff("n3");
+
+        StartDeployment([BindOn(node: null, "uploads")], prune: true);
+        Run(10);
+
+        Assert.Contains("several nodes have data in /srv/files: n2 (n2), n3 (n3)", AdviceFor("uploads"), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_node_that_is_down_and_never_had_the_path_is_not_waited_for() => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        Deploy([Shop.Service("gateway")], prune: true);
+        SwitchOff("n2");
+
+        Deploy([BindOn(node: null, "uploads")], prune: true);
+
+        Assert.Equal("n3", NodeOfTask("uploads"));
+    });
+
+    [Fact]
+    public Task A_renamed_service_does_not_wait_for_the_node_with_its_old_copy() => RunAsync(() =>
+    {
+        Deploy([BindOn("n2", "uploads")]);
+        MoveByHand("n3");
+        SwitchOff("n2");
+
+        Deploy([BindOn(node: null, "renamed")], prune: true);
+
+        Assert.Equal("n3", NodeOfTask("renamed"));
+    });
+
+    [Fact]
+    public Task A_second_deployment_does_not_take_one_of_two_new_services_for_the_successor() => RunAsync(() =>
+    {
+        StackService photos = BindOn("n3", "photos", target: "/photos");
+        Deploy([BindOn("n2", "uploads"), photos]);
+        Deploy([photos], prune: true);
+        StackService[] renamed = [BindOn(node: null, "files"), BindOn(node: null, "pictures", target: "/photos")];
+        StartDeployment(renamed, prune: true);
+        RunUntil(() => !Containers.Any());
+
+        StartDeployment(renamed, prune: true);
+        Run(15);
+
+        Assert.Empty(Containers);
+        Assert.Contains("several nodes have data", AdviceFor("files"), StringComparison.Ordinal);
+        Assert.Contains("several nodes have data", AdviceFor("pictures"), StringComparison.Ordinal);
+    });
+
     [Fact]
     public Task Neither_of_two_new_services_is_taken_for_the_successor_of_the_one_that_is_left() => RunAsync(() =>
     {
@@ -111,6 +191,12 @@ public sealed partial class A_bound_directory
 
         Assert.Equal(target, NodeOfTask("indexer"));
     });
+
+    private void SwitchOff(string node)
+    {
+        Agents[node].Disconnect();
+        Cluster.Set(node, NodeStatus.Types.State.Down);
+    }
 
     // The writes are counted by the path in the container.
     private StackService BindOn(string? node, string name, string target = StormStack.FilesPath) =>

@@ -138,8 +138,9 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     public async Task CheckPathUnwrittenAsync(string path, CancellationToken ct)
     {
         IList<ContainerListResponse> running = await ListAsync(new(), ct);
-        if (running.FirstOrDefault(c => c.Mounts?.Any(m => m.RW
-            && HostBinds.IsWithin(m.Source?.TrimEnd('/') ?? "", path)) == true) is { } writer)
+        IEnumerable<ContainerListResponse> writers =
+            running.Where(c => c.Mounts?.Any(m => m.RW && HostBinds.IsWithin(m.Source?.TrimEnd('/') ?? "", path)) == true);
+        if (await FindRunningAsync(writers, ct) is { } writer)
         {
             throw new IOException($"container {NameOf(writer)} is running with the directory {path}; stop it first");
         }
@@ -201,10 +202,26 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
 
     private async Task CheckNoUserAsync(string name, Func<ContainerListResponse, bool> counts, CancellationToken ct)
     {
-        if ((await ListAsync(new() { Filters = Filters(("volume", name)) }, ct)).FirstOrDefault(counts) is { } user)
+        IList<ContainerListResponse> users = await ListAsync(new() { Filters = Filters(("volume", name)) }, ct);
+        if (await FindRunningAsync(users.Where(counts), ct) is { } user)
         {
-            throw new IOException($"container {user.Names?.FirstOrDefault()?.TrimStart('/')} is running with volume {name}; stop it first");
+            throw new IOException($"container {NameOf(user)} is running with volume {name}; stop it first");
         }
+    }
+
+    // Docker updates its list only when it can save a container's state. On a full disk, one that has exited is still listed as running.
+    private async Task<ContainerListResponse?> FindRunningAsync(IEnumerable<ContainerListResponse> listed, CancellationToken ct)
+    {
+        foreach (ContainerListResponse container in listed)
+        {
+            ContainerInspectResponse? inspected =
+                await UnlessGoneAsync(services.Engine.CallAsync((c, token) => c.Containers.InspectContainerAsync(container.ID, token), ct));
+            if (inspected is not (null or { State.Status: "exited" }))
+            {
+                return container;
+            }
+        }
+        return null;
     }
 
     private BindSource InspectPath(string path)

@@ -1,8 +1,10 @@
 using Docker.Swarmkit.V1;
+using Skep.Manager.Stacks;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.Tests.Volumes;
 using Skep.Manager.VolumeOperations;
 using Skep.Manager.Volumes;
+using Skep.Specs;
 using Skep.Specs.Labels;
 using Skep.Specs.Stacks;
 using Skep.V1;
@@ -18,6 +20,15 @@ public sealed class The_plan_of_a_restore : StackWithBackups
     public The_plan_of_a_restore() => OnTick = () => Array.ForEach(Nodes, Report);
 
     private static StackService DbService => StormStack.WithVolume("db", "db:1", replicas: 1);
+
+    private static ProjectDirectory FilesOnFirstNode => new()
+    {
+        Volume = "shop_files",
+        Name = "./files",
+        Kind = ProjectDirectory.Types.Kind.Bind,
+        Path = StormStack.Directory,
+        NodeId = "n1",
+    };
 
     [Fact]
     public Task Warns_that_intact_data_goes_back_too() => TestThread.StartAsync(() =>
@@ -139,6 +150,28 @@ public sealed class The_plan_of_a_restore : StackWithBackups
         Assert.Equal([remaining, "n3"], RequestRestore().Volumes.Select(static volume => volume.NodeId).Order());
     });
 
+    [Fact]
+    public Task Returns_a_directory_that_is_bound_now_to_the_volume_that_the_backup_has() => TestThread.StartAsync(() =>
+    {
+        StackService inVolume = StormStack.WithVolume("uploads", "uploads:1", replicas: 1, "files");
+        Succeed(Shop.Of(inVolume));
+        Assert.Empty(Finish(BackUpStack()));
+        StackSpec bound = Shop.Of(BindOn("n1", "uploads"));
+        string volume = inVolume.Spec.Task.Container.Mounts[0].Source;
+        bound.Directories.Add(new ProjectDirectory(FilesOnFirstNode) { Volume = volume, IsChosen = true });
+        Disks.Data[("n1", StormStack.Directory)] = 9;
+        Succeed(bound);
+
+        RestoreStackResponse response = RequestRestore();
+
+        Assert.Empty(response.Plan.AllErrors());
+        Assert.Empty(Finish(response.Operation));
+        RunUntil(() => Deployment.State == Deployment.Types.State.Succeeded);
+        Assert.Empty(Cluster.Store.Read(static view => DirectoryLookup.BoundBy(view, "shop")));
+        Assert.Empty(HostBinds.PathsOf(Cluster.Store.Read(static view => view.ByName<Service>("shop_uploads"))!.Spec.Task));
+        Assert.Equal(9, Disks.Data[("n1", StormStack.Directory)]);
+    });
+
     protected override void Write()
     {
     }
@@ -175,14 +208,7 @@ public sealed class The_plan_of_a_restore : StackWithBackups
             spec.Task.Container.Mounts.Add(mountsVolumeToo ? [new Mount(DbService.Spec.Task.Container.Mounts[0]) { Readonly = true }] : []);
         });
         StackSpec stack = Shop.Of(OnFirstNode(DbService), OnFirstNode(uploads), OnFirstNode(Shop.Service("gateway")));
-        stack.Directories.Add(new ProjectDirectory
-        {
-            Volume = "shop_files",
-            Name = "./files",
-            Kind = ProjectDirectory.Types.Kind.Bind,
-            Path = StormStack.Directory,
-            NodeId = "n1",
-        });
+        stack.Directories.Add(FilesOnFirstNode);
         Disks.Data[("n1", StormStack.Directory)] = 1;
         Succeed(stack);
         stack.Services[0] = mountsVolumeToo ? stack.Services[0] : DbService;

@@ -1,5 +1,7 @@
 using Docker.Swarmkit.V1;
+using Skep.Api;
 using Skep.Manager.Orchestration;
+using Skep.Manager.Stacks;
 using Skep.Manager.VolumeOperations;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -68,6 +70,20 @@ internal sealed class RestoredDirectories(IStoreView view, RestoredStack stack, 
             {
                 StackNodes.Unconstrain(spec, nodeId => nodeId != target && directory.Projects.Any(project => project.NodeId == nodeId));
             }
+        }
+    }
+
+    /// <summary>Returns the project's directories that are bound now to their volumes, if the backup has those.</summary>
+    /// <param name="warnings">Gets what the user must know.</param>
+    public void UnbindRestoredAsVolumes(IList<string> warnings)
+    {
+        IEnumerable<ProjectDirectory> superseded = DirectoryLookup.BoundBy(view, stack.Name)
+            .Where(bound => stack.Manifest.Volumes.Any(volume => volume.Name == bound.Volume));
+        foreach (ProjectDirectory bound in superseded)
+        {
+            restored.Directories.Add(new ProjectDirectory { Volume = bound.Volume, Name = bound.Name, IsChosen = true });
+            warnings.Add($"{UserText.Short(bound.Name)} is bound now, but returns to volume {UserText.Short(bound.Volume)}, as in the "
+                + $"backup. The files in {UserText.Short(bound.Path)} stay on their node, unused");
         }
     }
 

@@ -76,7 +76,14 @@ public sealed class StackBackupsService : Contract.StackBackupsBase
         DeployStackRequest deploy = _store.Read(view =>
         {
             DeployStackRequest restored = stack.ToDeployment(id => !TaskFacts.IsLost(view.Get<Node>(id)), prepared.Warnings);
-            new RestoredDirectories(view, stack, restored.Stack).UnconstrainMoved(request.NodeId);
+            var directories = new RestoredDirectories(view, stack, restored.Stack);
+            directories.UnconstrainMoved(request.NodeId);
+
+            // A team may neither see nor change where a directory is bound.
+            if (new LabelScope(request.From.AnyLabel).AllowsAll)
+            {
+                directories.UnbindRestoredAsVolumes(prepared.Warnings);
+            }
             return restored;
         });
         deploy.NodeId =

@@ -1,3 +1,4 @@
+using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Tests.Stacks;
 using Skep.Manager.Tests.Volumes;
@@ -30,6 +31,8 @@ public sealed class A_failed_restore_of_replicas : StackWithBackups
         string refusal = Refused(() => Await(Stacks.Start(new() { Name = Shop.Name }, StackCluster.Call)));
         Assert.Contains("restored only in part", refusal);
         Assert.DoesNotContain("--abandon", refusal);
+        string member = Cluster.Store.Read(static view => view.List<Service>().Single().Spec.Annotations.Name);
+        Assert.Contains(Why(member).Reasons, static reason => reason.Summary == "it is stopped until the restore of its stack completes");
     });
 
     [Fact]

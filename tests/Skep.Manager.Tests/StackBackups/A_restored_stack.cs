@@ -70,6 +70,7 @@ public sealed class A_restored_stack
         Assert.All(drill.Networks, static network => Assert.True(network.Internal));
         Assert.All(drill.Services, static service => Assert.StartsWith("drill_", Assert.Single(service.Spec.Task.Networks).Target));
         Assert.Contains("shop_web does not get / without --with host", _warnings);
+        Assert.Contains(_warnings, static warning => warning.Contains("without --with uses", StringComparison.Ordinal));
         Assert.Contains("skep.route", Restore(manifest, "drill", "routes").ToString());
     }
 

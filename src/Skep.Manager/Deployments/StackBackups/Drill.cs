@@ -141,8 +141,9 @@ internal sealed class Drill
             spec.Endpoint?.Ports.Clear();
             RemoveLabels(spec, SkepLabels.Ports.Name, SkepLabels.Ingress.Name);
         }
-        if (!_with.Contains(Uses))
+        if (!_with.Contains(Uses) && spec.Annotations.Labels.GetValueOrDefault(SkepLabels.Uses.Name) is { } used)
         {
+            Warnings.Add($"{spec.Annotations.Name} does not get {UserText.Short(used)} without --with {Uses}, and may not start");
             RemoveLabels(spec, SkepLabels.Uses.Name);
         }
         if (!_with.Contains(Host))

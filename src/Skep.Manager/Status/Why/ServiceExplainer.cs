@@ -177,13 +177,21 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         return reasons.Concat(NotCreated(service, count));
     }
 
-    private static Reason OfStop(Service service)
+    private Reason OfStop(Service service)
     {
         string alone = $"swarmctl service update {service.Spec.Annotations.Name} --label-rm {SkepLabels.Stopped.Name}";
         string? stack = StackLabels.StackOf(service.Spec.Annotations);
         if (service.Spec.StopPhase() == StoppedServices.Starting)
         {
             return new() { Summary = "it starts once the services that it depends on are ready", Mend = $"To start it now: {alone}" };
+        }
+        if (stack is not null && cluster.IsBlockedByRestore(stack))
+        {
+            return new()
+            {
+                Summary = "it is stopped until the restore of its stack completes",
+                Mend = "If the restore has failed, swarmctl cluster status shows how to continue",
+            };
         }
         return new() { Summary = "it was stopped", Mend = stack is null ? alone : $"swarmctl stack start {ShellWords.Quote(stack)}" };
     }

@@ -6,6 +6,7 @@ using Skep.Manager.Orchestration.Updates;
 using Skep.Manager.Pins;
 using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
+using Skep.Manager.VolumeOperations;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Store;
@@ -65,6 +66,9 @@ internal sealed class WhySnapshot(
         store.Read(view => StoredVolumes.TiesOf(view, view.Get<Service>(task.ServiceId), task));
 
     public VolumeHold? HoldOn(string volume) => store.Read(view => StoredVolumes.Find(view, volume))?.Hold;
+
+    /// <summary>Whether a restore of the stack is running, or has failed after it changed data.</summary>
+    public bool IsBlockedByRestore(string stack) => store.Read(view => IncompleteRestores.WhyBlocked(view, stack)) is not null;
 
     /// <summary>What pins a service besides named volumes, and which of its data a new task would not find.</summary>
     public List<Reason> DataNotesOf(Service service) => store.Read(view =>

@@ -163,9 +163,9 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
             try
             {
                 // The containers of ended tasks are kept for their logs, and they hold the volume.
-                foreach (ContainerListResponse ended in users.Where(c => IsOwn(c) && c.State is "created" or "exited"))
+                foreach (ContainerListResponse own in users.Where(IsOwn))
                 {
-                    await UnlessGoneAsync(RemoveContainerAsync(ended.ID, ct));
+                    await UnlessGoneAsync(RemoveIfEndedAsync(own.ID, ct));
                 }
 
                 await SendAsync(HttpMethod.Delete, PathOf(name), null, ct);
@@ -210,12 +210,14 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     }
 
     // Docker updates its list only when it can save a container's state. On a full disk, one that has exited is still listed as running.
+    private Task<ContainerInspectResponse> InspectContainerAsync(string id, CancellationToken ct) =>
+        services.Engine.CallAsync((c, token) => c.Containers.InspectContainerAsync(id, token), ct);
+
     private async Task<ContainerListResponse?> FindRunningAsync(IEnumerable<ContainerListResponse> listed, CancellationToken ct)
     {
         foreach (ContainerListResponse container in listed)
         {
-            ContainerInspectResponse? inspected =
-                await UnlessGoneAsync(services.Engine.CallAsync((c, token) => c.Containers.InspectContainerAsync(container.ID, token), ct));
+            ContainerInspectResponse? inspected = await UnlessGoneAsync(InspectContainerAsync(container.ID, ct));
             if (inspected is not (null or { State.Status: "exited" }))
             {
                 return container;
@@ -237,11 +239,13 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         }
     }
 
-    private async Task<ContainerInspectResponse> RemoveContainerAsync(string id, CancellationToken ct)
+    private async Task<ContainerInspectResponse> RemoveIfEndedAsync(string id, CancellationToken ct)
     {
-        ContainerInspectResponse container =
-            await services.Engine.CallAsync((c, token) => c.Containers.InspectContainerAsync(id, token), ct);
-        await new AnonymousVolumes(container, services).RemoveContainerAsync(force: false, mounted: [], ct);
+        ContainerInspectResponse container = await InspectContainerAsync(id, ct);
+        if (container.State?.Status is "created" or "exited")
+        {
+            await new AnonymousVolumes(container, services).RemoveContainerAsync(force: false, mounted: [], ct);
+        }
         return container;
     }
 

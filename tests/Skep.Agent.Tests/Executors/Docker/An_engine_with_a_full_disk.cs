@@ -18,9 +18,13 @@ public sealed class An_engine_with_a_full_disk
         await controller.StartAsync(Within());
         IOException refusal = await Assert.ThrowsAsync<IOException>(() => executor.Volumes!.CheckUnusedAsync("data", Within()));
         Assert.Contains("is running with volume data", refusal.Message, StringComparison.Ordinal);
+        await executor.Volumes!.RemoveAsync("data", Within());
+        Assert.Single(engine.Containers);
 
         engine.End(task, exitCode: 0);
 
-        Assert.Null(await Record.ExceptionAsync(() => executor.Volumes!.CheckUnusedAsync("data", Within())));
+        await executor.Volumes.CheckUnusedAsync("data", Within());
+        await executor.Volumes.RemoveAsync("data", Within());
+        Assert.Empty(engine.Containers);
     }
 }

@@ -33,7 +33,7 @@ internal static class DirectoryCopies
             if (written.Find(writer => HostBinds.IsWithin(writer.Path, copy.Path)).Container is { } container)
             {
                 s.Fail($"container {UserText.Quote(container)} is writing to {copy.Name}, so a copy would be inconsistent: stop it "
-                    + "first, for example with docker compose down");
+                    + "first, for example with docker compose down, or with swarmctl stack rm --detach=false if it is a task");
             }
             else if (WhyNotCopied(copy, ct) is { } why)
             {

@@ -14,6 +14,9 @@ public static class StackLabels
     /// <summary>Skep's own: the service for which a deployment has scaled this one to 0, because both write to a volume.</summary>
     public const string StoppedFor = "skep.stack.stopped-for";
 
+    /// <summary>Beside <see cref="StoppedFor"/>, which names only the first: how many services have waited for that stop.</summary>
+    public const string Successors = "skep.stack.successors";
+
     /// <summary>Skep's own: the ID of the node on which the service's whole stack is kept.</summary>
     public const string Node = "skep.stack.node";
 

@@ -48,6 +48,7 @@ public static partial class OneOffJobs
         }
         Array.ForEach(Dropped, label => labels.Remove(label.Name));
         labels.Remove(StackLabels.StoppedFor);
+        labels.Remove(StackLabels.Successors);
         labels[SkepLabels.Run.Name] = spec.Annotations.Name;
         RemoveTraefikLabels(labels);
         RemoveTraefikLabels(spec.Task.Container.Labels);

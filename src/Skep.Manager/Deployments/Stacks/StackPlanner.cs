@@ -303,6 +303,8 @@ internal sealed class StackPlanner
             ];
             foreach (VolumeTakeover takeover in takeovers.StoppedBefore(index))
             {
+                ServiceSpec stopped = VolumeTakeovers.Stopped(takeover.Predecessor, plan.Name, takeovers.CountSuccessors(takeover));
+                _result.Specs[_result.Deployment.Steps.Count] = stopped;
                 PlanStop(takeover, plan, takeovers.StepOf(index), dependencies);
             }
             StoredStep step = AddStep(service.Name, action, service.Stored);
@@ -330,7 +332,6 @@ internal sealed class StackPlanner
     // The predecessor runs until nothing else keeps its successor from starting.
     private void PlanStop(VolumeTakeover takeover, SpecPlan successor, int successorStep, StoredDependency[] dependencies)
     {
-        _result.Specs[_result.Deployment.Steps.Count] = VolumeTakeovers.Stopped(takeover.Predecessor, successor.Name);
         StoredStep step = AddStep(takeover.PredecessorName, Action.Update, takeover.Predecessor);
         step.Takeover = new() { Volume = takeover.Volume, SuccessorStep = (uint)successorStep };
         step.DependsOn.Add(dependencies.Select(static dependency => new StoredDependency(dependency) { Restart = false }));

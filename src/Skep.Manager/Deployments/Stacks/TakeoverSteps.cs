@@ -50,6 +50,10 @@ internal sealed class TakeoverSteps
     /// <summary>The takeovers whose steps come just before that of a service.</summary>
     public IReadOnlyList<VolumeTakeover> StoppedBefore(int service) => _stopped[service];
 
+    /// <summary>How many services wait for the stop of a predecessor.</summary>
+    public int CountSuccessors(VolumeTakeover takeover) =>
+        _awaited.Values.Count(awaited => awaited.Exists(other => other.Predecessor.Id == takeover.Predecessor.Id));
+
     /// <summary>The dependencies of a service on the steps that stop its predecessors.</summary>
     public IEnumerable<StoredDependency> StopsAwaitedBy(int service) => _awaited[service].Select(takeover => new StoredDependency
     {

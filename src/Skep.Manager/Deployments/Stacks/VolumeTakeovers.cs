@@ -1,3 +1,4 @@
+using System.Globalization;
 using Docker.Swarmkit.V1;
 using Skep.Api;
 using Skep.Manager.Orchestration;
@@ -31,11 +32,12 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, IEnumerab
     /// <summary>
     /// The spec with which a predecessor waits for its removal. It keeps its settings, in case the deployment fails.
     /// </summary>
-    public static ServiceSpec Stopped(Service predecessor, string successor)
+    public static ServiceSpec Stopped(Service predecessor, string firstSuccessor, int successors)
     {
         ServiceSpec spec = predecessor.Spec.Clone();
         spec.Replicated.Replicas = 0;
-        spec.Annotations.Labels[StackLabels.StoppedFor] = successor;
+        spec.Annotations.Labels[StackLabels.StoppedFor] = firstSuccessor;
+        spec.Annotations.Labels[StackLabels.Successors] = successors.ToString(CultureInfo.InvariantCulture);
         return spec;
     }
 

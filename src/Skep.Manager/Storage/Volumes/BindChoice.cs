@@ -60,7 +60,9 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
             || (rival.Id != here.Id && !search.Found.Exists(found => found.Node.Id == rival.Id)));
         if (remaining.Count > 1)
         {
-            return AskToChoose(remaining);
+            // A rival that was removed may have joined again, as another node.
+            IEnumerable<Node> offered = remaining.UnionBy(withData.Select(static holder => holder.Node), static node => node.Id);
+            return AskToChoose(offered) with { Rivals = remaining };
         }
         if (Sharer is { } sharer)
         {

@@ -126,6 +126,8 @@ internal sealed class BindReview
     private static IEnumerable<StoredServiceData> DataOfServicesOn(IStoreView view, string nodeId) =>
         view.List<Service>().Where(service => HostBinds.NodeOf(service.Spec) == nodeId).Select(service => ServiceData.Of(view, service));
 
+    private static Node RemovedNode(string id) => new() { Id = id, Description = new() { Hostname = "a removed node" } };
+
     // A directory that has changed since then had a task that ran through the restore, or a person has chosen it.
     private bool IsFirstAfterRestore(IStoreView view) => PinnedNodeId == _node.Id && !IsRunning
         && ServiceData.Of(view, _service).RestoredAt is { } restoredAt
@@ -193,24 +195,17 @@ internal sealed class BindReview
             let node = view.Get<Node>(nodeId)
             where shared.Count > 0 && node is not null && StoredVolumes.HasHadEngine(view, node) && Fits(node)
             orderby nodeId != _node.Id
-            select new BindSharer(node, shared, IsPredecessor(view, other));
-        List<Node> rivals = [.. ServiceData.Of(view, _service).RivalNodeIds.Select(view.Get<Node>).OfType<Node>()];
+            select new BindSharer(node, shared, IsPredecessor(other));
+
+        // Removing a node does not show that the other's data is the right one.
+        List<Node> rivals = [.. ServiceData.Of(view, _service).RivalNodeIds.Select(id => view.Get<Node>(id) ?? RemovedNode(id))];
         return new(_service.Spec, _node, _local, [.. sharers], rivals);
     }
 
-    // The label names only the first of the services that wait for the other's stop. Among several, any may be the renamed one.
-    // A later deployment has no such step, and cannot tell how many there were.
-    private bool IsPredecessor(IStoreView view, Service other)
-    {
-        if (other.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.StoppedFor) != _service.Spec.Annotations.Name
-            || StackLabels.StackOf(other.Spec.Annotations) is not { } stack)
-        {
-            return false;
-        }
-        List<StoredStep> steps = [.. SharedKinds.Deployments.Find(view, SharedKinds.KeyOfStack(stack))?.Steps ?? []];
-        int stop = steps.FindIndex(step => step.Takeover is not null && step.ServiceId == other.Id);
-        return stop >= 0 && steps.Count(step => step.DependsOn.Any(dependency => dependency.Step == stop)) <= 1;
-    }
+    // Among several successors, any may be the renamed one.
+    private bool IsPredecessor(Service other) =>
+        other.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.StoppedFor) == _service.Spec.Annotations.Name
+        && other.Spec.Annotations.Labels.GetValueOrDefault(StackLabels.Successors) == "1";
 
     private void Pin(WriteTransaction tx, string nodeId)
     {

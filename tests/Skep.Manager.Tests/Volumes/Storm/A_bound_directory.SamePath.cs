@@ -93,6 +93,30 @@ public sealed partial class A_bound_directory
         Run(10);
 
         Assert.Contains("several nodes have data in /srv/files: n2 (n2), n3 (n3)", AdviceFor("uploads"), StringComparison.Ordinal);
+
+        // Nor when that node is removed, until a person chooses the old copy.
+        Cluster.Write(static tx => tx.Remove<Node>("n3"));
+        Run(10);
+        Assert.Contains("n2 (n2), a removed node (n3). Choose one", AdviceFor("uploads"), StringComparison.Ordinal);
+        Disks.Data[("n1", StormStack.Directory)] = 1;
+        Run(5);
+        Assert.Contains("a removed node (n3), n1 (n1). Choose one", AdviceFor("uploads"), StringComparison.Ordinal);
+        Acknowledged[StormStack.FilesPath] = Disks.Data[("n2", StormStack.Directory)];
+        Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n2");
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_rename_that_is_deployed_again_still_follows_its_predecessor_and_not_the_old_copy() => RunAsync(() =>
+    {
+        Deploy([BindOn("n2", "uploads")]);
+        MoveByHand("n3");
+        StartDeployment([BindOn(node: null, "renamed")], prune: true);
+        RunUntil(() => !Containers.Any());
+
+        Deploy([BindOn(node: null, "renamed")], prune: true);
+
+        Assert.Equal("n3", NodeOfTask("renamed"));
     });
 
     [Fact]

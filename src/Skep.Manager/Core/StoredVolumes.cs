@@ -22,9 +22,6 @@ internal static class StoredVolumes
     /// <summary>What each node has last reported of its disk, by the node's ID.</summary>
     public static StoredKind<VolumeReport> Inventories { get; } = new("skep.volume-inventory.v1", VolumeReport.Parser);
 
-    /// <summary>The host directories that pinned services have had on each node, by the node's ID.</summary>
-    public static StoredKind<BindSourceList> UsedDirectories { get; } = new("skep.used-directories.v1", BindSourceList.Parser);
-
     /// <summary>The moves, backups and restores that have not ended, by ID.</summary>
     public static StoredKind<StoredVolumeOperation> Operations { get; } =
         new(ConfidentialKinds.Prefix + "volume-operation.v1", StoredVolumeOperation.Parser);

@@ -23,7 +23,6 @@ internal static class RestoredVolumes
         [
             .. store.Resources.Where(static r => StoredVolumes.Operations.KeyOf(r) is null && StoredVolumes.ServiceHolds.KeyOf(r) is null)
                 .Where(r => StoredVolumes.Inventories.KeyOf(r) is not { } nodeId || nodes.Contains(nodeId))
-                .Where(r => StoredVolumes.UsedDirectories.KeyOf(r) is not { } nodeId || nodes.Contains(nodeId))
                 .Where(r => !(isClone && StoredVolumes.Schedules.KeyOf(r) is not null)),
         ];
         foreach (Resource resource in kept)

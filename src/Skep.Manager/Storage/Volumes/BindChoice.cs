@@ -33,7 +33,7 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
 
     private List<BindSource> Own => local.FindAll(IsOwn);
 
-    /// <param name="absentUsers">The nodes that have not responded, and on which a service has had one of the paths.</param>
+    /// <param name="absentUsers">The nodes that have not responded or are removed, and on which a service has had one of the paths.</param>
     public BindDecision Make(BindSearch search, List<Node> absentUsers)
     {
         BindDecision decision = Choose(search);

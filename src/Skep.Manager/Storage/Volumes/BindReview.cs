@@ -27,6 +27,8 @@ internal sealed class BindReview
 
     private string? PinnedNodeId => HostBinds.NodeOf(_service.Spec);
 
+    private bool StartsOver => SkepLabels.Of(_service)[SkepLabels.BindNode] == SkepLabels.AnyNode;
+
     // It has started unchecked, before an upgrade of its node or of the managers.
     private bool IsRunning => _task.Observed() == TaskState.Running;
 
@@ -109,7 +111,7 @@ internal sealed class BindReview
             return true;
         }
 
-        DirectoryUsers.Add(tx, _node, _local.Where(static source => source.Kind == Kind.Directory).Select(static source => source.Path));
+        NoteUse(tx);
 
         // A service whose spec names the node from the start has not been through Pin.
         Dictionary<string, ulong> known = ServiceData.Of(tx, _service).Directories.Count == 0 ? DirectoriesKnownOn(tx, nodeId) : [];
@@ -181,8 +183,25 @@ internal sealed class BindReview
     private BindDecision Choose(IStoreView view, BindSearch search)
     {
         BindChoice choice = ChoiceIn(view);
+        if (StartsOver)
+        {
+            return choice.Make(search, absentUsers: []);
+        }
         List<string> paths = choice.PathsToSearch;
-        return choice.Make(search, [.. search.Silent.Concat(search.Unchecked).Where(node => DirectoryUsers.HasUsed(view, node, paths))]);
+        List<Node> removed = DirectoryUsers.FindRemoved(view, paths).ConvertAll(RemovedNode);
+        IEnumerable<Node> unheard = search.Silent.Concat(search.Unchecked).Where(node => DirectoryUsers.HasUsed(view, node.Id, paths));
+        return choice.Make(search with { Silent = [.. search.Silent, .. removed] }, [.. unheard, .. removed]);
+    }
+
+    private void NoteUse(WriteTransaction tx)
+    {
+        // If a removed node had the paths, only a person's choice has brought a new service this far.
+        if (ServiceData.Of(tx, _service).Directories.Count == 0)
+        {
+            DirectoryUsers.ForgetRemoved(tx, _local.ConvertAll(static source => source.Path));
+        }
+        IEnumerable<BindSource> directories = _local.Where(static source => source.Kind == Kind.Directory);
+        DirectoryUsers.Add(tx, _node.Id, directories.Select(static source => source.Path));
     }
 
     private BindChoice ChoiceIn(IStoreView view)
@@ -197,7 +216,7 @@ internal sealed class BindReview
             orderby nodeId != _node.Id
             select new BindSharer(node, shared, IsPredecessor(other));
 
-        // Removing a node does not show that the other's data is the right one.
+        // A choice for another service with that path does not decide for this one, so removed nodes remain rivals.
         List<Node> rivals = [.. ServiceData.Of(view, _service).RivalNodeIds.Select(id => view.Get<Node>(id) ?? RemovedNode(id))];
         return new(_service.Spec, _node, _local, [.. sharers], rivals);
     }
@@ -209,8 +228,7 @@ internal sealed class BindReview
 
     private void Pin(WriteTransaction tx, string nodeId)
     {
-        bool startsOver = SkepLabels.Of(_service)[SkepLabels.BindNode] == SkepLabels.AnyNode;
-        Dictionary<string, ulong> known = startsOver ? [] : DirectoriesKnownOn(tx, nodeId);
+        Dictionary<string, ulong> known = StartsOver ? [] : DirectoriesKnownOn(tx, nodeId);
         ServiceData.SetLabel(tx, _service, SkepLabels.BindNode, nodeId);
         ServiceData.Change(tx, _service, found =>
         {

@@ -4,18 +4,31 @@ using Skep.V1;
 
 namespace Skep.Manager.Volumes;
 
-/// <summary>Remembers the directories to which services were pinned on each node, for the time when that node cannot be asked.</summary>
+/// <summary>
+/// Remembers the directories to which services were pinned on each node, for the time when that node cannot be asked. A record outlasts
+/// its node: removing a node does not say that its data may be given up.
+/// </summary>
 internal static class DirectoryUsers
 {
     private const int MaxBytesPerNode = 64 * 1024;
+    private const int MaxRemovedNodes = 1_000;
 
-    public static bool HasUsed(IStoreView view, Node node, List<string> paths) =>
-        StoredVolumes.UsedDirectories.Find(view, node.Id)?.Paths.Any(used => paths.Contains(used.Path)) == true;
+    // They must fit into the transaction of a task's check.
+    private const int MaxForgottenAtOnce = 20;
+
+    private static StoredKind<BindSourceList> Stored { get; } = new("skep.used-directories.v1", BindSourceList.Parser);
+
+    public static bool HasUsed(IStoreView view, string nodeId, List<string> paths) =>
+        Stored.Find(view, nodeId)?.Paths.Any(used => paths.Contains(used.Path)) == true;
+
+    /// <summary>The IDs of the removed nodes that had one of the paths.</summary>
+    public static List<string> FindRemoved(IStoreView view, List<string> paths) =>
+        [.. RemovedNodeIds(view).Where(id => HasUsed(view, id, paths)).Order(StringComparer.Ordinal)];
 
     /// <summary>Beyond the limit, it forgets the paths that were added first.</summary>
-    public static void Add(WriteTransaction tx, Node node, IEnumerable<string> paths)
+    public static void Add(WriteTransaction tx, string nodeId, IEnumerable<string> paths)
     {
-        BindSourceList used = StoredVolumes.UsedDirectories.Find(tx, node.Id) ?? new();
+        BindSourceList used = Stored.Find(tx, nodeId) ?? new();
         List<string> added = [.. paths.Except(used.Paths.Select(static source => source.Path))];
         if (added.Count == 0)
         {
@@ -26,6 +39,29 @@ internal static class DirectoryUsers
         {
             used.Paths.RemoveAt(0);
         }
-        StoredVolumes.UsedDirectories.Put(tx, node.Id, used);
+        Stored.Put(tx, nodeId, used);
+        if (RemovedNodeIds(tx).Skip(MaxRemovedNodes).FirstOrDefault() is { } excess)
+        {
+            Stored.Remove(tx, excess);
+        }
     }
+
+    /// <summary>Gives up what removed nodes had at the paths.</summary>
+    public static void ForgetRemoved(WriteTransaction tx, List<string> paths)
+    {
+        foreach (string nodeId in FindRemoved(tx, paths).Take(MaxForgottenAtOnce))
+        {
+            List<BindSource> rest = [.. Stored.Find(tx, nodeId)!.Paths.Where(used => !paths.Contains(used.Path))];
+            if (rest.Count == 0)
+            {
+                Stored.Remove(tx, nodeId);
+            }
+            else
+            {
+                Stored.Put(tx, nodeId, new() { Paths = { rest } });
+            }
+        }
+    }
+
+    private static IEnumerable<string> RemovedNodeIds(IStoreView view) => Stored.Keys(view).Where(id => view.Get<Node>(id) is null);
 }

@@ -106,6 +106,48 @@ public sealed partial class A_bound_directory
         RunUntilWritten(StormStack.FilesPath);
     });
 
+    [Theory]
+    [InlineData(true, "several nodes have data in /srv/files: n2 (n2), a removed node (n3)")]
+    [InlineData(false, "but may have on a removed node. To start empty")]
+    public Task A_removed_node_that_had_the_path_is_waited_for_until_a_person_has_chosen_once(bool hasOldCopy, string reason) =>
+        RunAsync(() =>
+        {
+            Deploy([BindOn(hasOldCopy ? "n2" : "n3", "uploads")]);
+            MoveByHand("n3");
+            Deploy([Shop.Service("gateway")], prune: true);
+            Run(3);
+            SwitchOff("n3");
+            Cluster.Write(static tx => tx.Remove<Node>("n3"));
+
+            StartDeployment([BindOn(node: null, "uploads")], prune: true);
+            Run(10);
+            Assert.Contains(reason, AdviceFor("uploads"), StringComparison.Ordinal);
+            StartDeployment([BindOn(node: null, "renamed")], prune: true);
+            Run(15);
+            Assert.Contains(reason, AdviceFor("renamed"), StringComparison.Ordinal);
+
+            Acknowledged[StormStack.FilesPath] = Disks.Data.GetValueOrDefault(("n2", StormStack.Directory));
+            Change("renamed", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n2");
+            RunUntilWritten(StormStack.FilesPath);
+            Deploy([Shop.Service("gateway")], prune: true);
+            Deploy([BindOn(node: null, "uploads")], prune: true);
+            Assert.Equal("n2", NodeOfTask("uploads"));
+        });
+
+    [Fact]
+    public Task A_service_whose_node_was_removed_starts_over_on_request() => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        Agents["n3"].Engine.KillAll();
+        SwitchOff("n3");
+        Cluster.Write(static tx => tx.Remove<Node>("n3"));
+        Acknowledged[StormStack.FilesPath] = 0;
+
+        Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = SkepLabels.AnyNode);
+
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
     [Fact]
     public Task A_rename_that_is_deployed_again_still_follows_its_predecessor_and_not_the_old_copy() => RunAsync(() =>
     {

@@ -95,7 +95,6 @@ public sealed partial class ControlService
                 tx.Remove<Node>(node.Id);
                 StoredMoves.Drains.Remove(tx, node.Id);
                 StoredVolumes.Inventories.Remove(tx, node.Id);
-                StoredVolumes.UsedDirectories.Remove(tx, node.Id);
                 ClonedNodes.Forget(tx, node.Id);
             },
             context);

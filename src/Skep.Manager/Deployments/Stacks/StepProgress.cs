@@ -127,11 +127,24 @@ internal sealed record StepProgress(string Text)
     /// <summary>Whether a dependent service may be deployed.</summary>
     public bool Meets(Condition condition) => Failure is null && (condition == Condition.Started ? HasStarted : IsHealthy);
 
-    // A task on a node that is down may still be writing, so it counts.
-    private static StepProgress OfStop(Service service, StoredTakeover takeover, WhySnapshot cluster) =>
-        cluster.TasksOf(service.Id).FirstOrDefault(static task => !task.HasEnded()) is { } writer
-            ? new($"stopping, because it writes to {WrittenData.Describe(takeover.Volume)}") { IsBlocked = cluster.IsLost(writer) }
-            : new("stopped") { HasStarted = true, IsHealthy = true, IsReady = true };
+    // A task on a node that is down may still be writing, so it counts, unless the data has left that node.
+    private static StepProgress OfStop(Service service, StoredTakeover takeover, WhySnapshot cluster)
+    {
+        SwarmTask? writer =
+            cluster.TasksOf(service.Id).FirstOrDefault(task => !task.HasEnded() && !(cluster.IsLost(task) && HasLeft(task.NodeId)));
+        if (writer is null)
+        {
+            return new("stopped") { HasStarted = true, IsHealthy = true, IsReady = true };
+        }
+        string stopping = $"stopping, because it writes to {WrittenData.Describe(takeover.Volume)}";
+        return cluster.IsLost(writer) && cluster.NodeOf(writer) is { } down
+            ? new($"{stopping}. Its task may still run on node {NodeNames.Of(down)}, which is down") { IsBlocked = true }
+            : new(stopping);
+
+        bool HasLeft(string nodeId) => WrittenData.IsDirectory(takeover.Volume)
+            ? HostBinds.NodeOf(service.Spec) is { } pinned && pinned != nodeId
+            : cluster.IsReleasedOn(takeover.Volume, nodeId);
+    }
 
     private static StepProgress Failed(string why) => new(why) { Failure = why };
 

@@ -67,6 +67,9 @@ internal sealed class WhySnapshot(
 
     public VolumeHold? HoldOn(string volume) => store.Read(view => StoredVolumes.Find(view, volume))?.Hold;
 
+    public bool IsReleasedOn(string volume, string nodeId) =>
+        store.Read(view => StoredVolumes.Find(view, volume))?.CopyOn(nodeId) is { Released: true };
+
     /// <summary>Whether a restore of the stack is running, or has failed after it changed data.</summary>
     public bool IsBlockedByRestore(string stack) => store.Read(view => IncompleteRestores.WhyBlocked(view, stack)) is not null;
 

@@ -75,11 +75,25 @@ public sealed class A_renamed_service : CheckedCluster
         StartDeployment(Database("postgres"), prune: true);
         Run(60);
         Assert.Empty(Writers);
+        Assert.Contains("may still run on node n1, which is down", Deployment.Step("db").Message, StringComparison.Ordinal);
 
         Cluster.Set("n1", NodeStatus.Types.State.Ready);
 
         AssertWritesOn("n1");
         Assert.Equal("shop_postgres", Assert.Single(Writers).ServiceAnnotations.Name);
+    }
+
+    [Fact]
+    public void Starts_while_that_node_is_down_if_the_volume_was_restored_on_another()
+    {
+        Assert.Empty(Finish(Backup()));
+        Cluster.Set("n1", NodeStatus.Types.State.Down);
+        Written[Data] = Disks.Snapshots[0];
+        VolumeOperation restore = Request(
+            static (api, call) => api.Restore(new() { Volume = Data, Repository = Repository, Replace = true, NodeId = "n2" }, call));
+        Assert.Empty(Finish(restore));
+
+        Assert.Equal(Deployment.Types.State.Succeeded, Deploy(Database("postgres"), prune: true).State);
     }
 
     [Fact]

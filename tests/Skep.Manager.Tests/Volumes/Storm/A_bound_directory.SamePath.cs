@@ -149,6 +149,21 @@ public sealed partial class A_bound_directory
     });
 
     [Fact]
+    public Task A_rename_does_not_wait_for_the_lost_task_on_the_node_that_the_directory_has_left() => RunAsync(() =>
+    {
+        Deploy([BindOn("n2", "uploads")]);
+        SwitchOff("n2");
+        Agents["n2"].Engine.KillAll();
+        Disks.Data[("n3", StormStack.Directory)] = Acknowledged[StormStack.FilesPath];
+        Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n3");
+        RunUntilWritten(StormStack.FilesPath);
+
+        Deploy([BindOn(node: null, "renamed")], prune: true);
+
+        Assert.Equal("n3", NodeOfTask("renamed"));
+    });
+
+    [Fact]
     public Task A_rename_that_is_deployed_again_still_follows_its_predecessor_and_not_the_old_copy() => RunAsync(() =>
     {
         Deploy([BindOn("n2", "uploads")]);

@@ -18,8 +18,10 @@ public sealed class A_compose_file_on_three_machines(A_compose_file_on_three_mac
     {
         (_, Shop shop) = await fixture.ShopAsync();
 
+        // The migration starts once the database is healthy, and may end before the database's monitor period does.
+        Assert.Matches("(?s)All tasks fit.*shop_db: done.*shop_web: done", shop.FirstOutput);
         Assert.Matches(
-            @"(?s)create  service  shop_web.*shop_data \(shop_db\): new.*All tasks fit.*shop_db: done.*shop_migrate: done.*shop_web: done"
+            @"(?s)create  service  shop_web.*shop_data \(shop_db\): new.*All tasks fit.*shop_migrate: done.*shop_web: done"
             + @".*Stack shop is deployed.*shop_web  \*:8000->80/tcp",
             shop.FirstOutput);
         ILookup<string, SwarmTask> first = shop.FirstTasks.ToLookup(static t => t.ServiceAnnotations.Name);

@@ -42,10 +42,11 @@ internal static class WhyStackCommand
             return;
         }
         int stopped = stack.Services.Count(static x => x.Labels.GetValueOrDefault(SkepLabels.Stopped.Name) == StoppedServices.Stopped);
+        int ready = stack.Services.Count(static x => IsReady(x) && !x.Labels.ContainsKey(StackLabels.StoppedFor));
         string advice = stack.WhyBlocked.Length > 0 ? OneLine.Of(stack.WhyBlocked) : $"to start them: swarmctl stack start {name}";
         s.Output.WriteLine(stopped > 0
             ? $"{name}: {stopped} of {stack.Services.Count} services are stopped; {advice}"
-            : $"{name}: {stack.Services.Count - troubled.Count} of {stack.Services.Count} services are ready");
+            : $"{name}: {ready} of {stack.Services.Count} services are ready");
         foreach (DeploymentStep step in stack.Pending.Where(static step => step.Message.Length > 0))
         {
             s.Output.WriteLine(OneLine.Of($"  {step.Service}: {step.Message}"));

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Docker.Swarmkit.V1;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Specs;
 using Skep.V1;
 using Swarmctl.Tests.Support;
 
@@ -90,6 +91,15 @@ public sealed class Commands_on_a_deployed_stack : StackTest
     [Fact]
     public async Task Show_no_logs_of_another_stack() =>
         (await RunAsync("logs shop blog_web")).Fails("stack shop has no service blog_web; swarmctl stack services shop lists them");
+
+    [Fact]
+    public async Task Do_not_call_a_service_ready_that_a_failed_rename_has_stopped()
+    {
+        var predecessor = new ServiceRow { State = ServiceRow.Types.State.Stopped, Labels = { [StackLabels.StoppedFor] = "shop_pg" } };
+        Stacks.OnGet = () => new() { Deployment = Failed, Services = { predecessor } };
+
+        Assert.StartsWith("shop: 0 of 1 services are ready", (await RunAsync("why")).Succeeds().Output, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task Explain_the_deployment_and_the_services_that_are_not_ready()

@@ -6,6 +6,7 @@ using Skep.Manager.Listing;
 using Skep.Manager.Orchestration;
 using Skep.Manager.Orchestration.Revisions;
 using Skep.Manager.Pins;
+using Skep.Manager.Routing.Claims;
 using Skep.Manager.Scheduling;
 using Skep.Manager.VolumeOperations;
 using Skep.Manager.Volumes;
@@ -208,7 +209,7 @@ public sealed class StacksService(ClusterStore store, SharedFleet fleet, WhyExpl
         IsBeingRestored = restores.Running.Contains(name),
         Package = PackageOf(store.Read(view => SharedKinds.AccessOf(view, name))) is { } package ? $"{package.Name} {package.Version}" : "",
         Services = (uint)services.Count,
-        ReadyServices = (uint)services.Count(static s => s.HasConverged),
+        ReadyServices = (uint)services.Count(static s => s.HasConverged && !DeclaredRoutes.IsStoppedForSuccessor(s.Service)),
         FailingServices = (uint)services.Count(static s => s.IsFailing),
         StoppedServices = (uint)services.Count(static s => s.Service.Spec.IsStopped()),
         Deployment = deployment is null ? null : DeploymentText.Summary(deployment),

@@ -55,6 +55,7 @@ public sealed class A_renamed_service : CheckedCluster
     {
         Assert.Equal(Deployment.Types.State.Failed, Deploy(Database("postgres", "crash"), prune: true).State);
         Assert.Equal(["shop_db", "shop_postgres"], Services);
+        Assert.Equal(0u, Assert.Single(Request((_, call) => Stacks.List(new(), call)).Stacks).ReadyServices);
         Assert.EndsWith("with --prune.", Assert.Single(Why("shop_db").Reasons).Mend);
         ServiceSpec scaled = Cluster.Store.Read(static view => view.ByName<Service>("shop_db"))!.Spec.Clone();
         scaled.Replicated.Replicas = 1;

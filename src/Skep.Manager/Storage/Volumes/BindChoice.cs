@@ -33,23 +33,28 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
 
     private List<BindSource> Own => local.FindAll(IsOwn);
 
+    /// <summary>Chooses by the files that were found, unless a node without a sign of them may have the right ones.</summary>
     /// <param name="absentUsers">The nodes that have not responded or are removed, and on which a service has had one of the paths.</param>
     public BindDecision Make(BindSearch search, List<Node> absentUsers)
     {
-        BindDecision decision = Choose(search);
-        IEnumerable<Node> known =
-            [here, .. search.Found.Select(static holder => holder.Node), .. _candidates.Select(static sharer => sharer.Node)];
-        if (known.FirstOrDefault(node => node.Id == decision.NodeId) is not { } chosen)
+        BindDecision decision = MakeByFoundFiles(search);
+        List<BindHolder> inspected = [new(here, local), .. search.Found];
+        IEnumerable<BindHolder> known = inspected.Concat(_candidates.Select(static sharer => new BindHolder(sharer.Node, Sources: [])));
+        if (known.FirstOrDefault(holder => holder.Node.Id == decision.NodeId) is not { } chosen)
         {
             return decision;
         }
 
         // They may have the service's data, and the chosen node an old copy or that of another service.
-        List<Node> others = absentUsers.FindAll(node => node.Id != chosen.Id && !ShareMachine(node, chosen));
-        return others.Count == 0 ? decision : AskToChoose([chosen, .. others]);
+        List<Node> others = absentUsers.FindAll(node => node.Id != chosen.Node.Id && !ShareMachine(node, chosen.Node));
+        if (others.Count > 0)
+        {
+            return AskToChoose([chosen.Node, .. others]);
+        }
+        return WaitForVanished(chosen, inspected) ?? decision;
     }
 
-    private BindDecision Choose(BindSearch search)
+    public BindDecision MakeByFoundFiles(BindSearch search)
     {
         List<BindHolder> withData = [.. search.Found.Prepend(new(here, local)).Where(static holder => holder.HasData)];
         List<BindHolder> holders =
@@ -121,6 +126,21 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
                 .DistinctBy(static node => node.Id),
         ];
         return nodes.Count == 1 ? new(sharer.Node.Id) : AskToChoose(nodes);
+    }
+
+    // The node that used the path last may have booted without that disk, which leaves only an old copy to be found.
+    private BindDecision? WaitForVanished(BindHolder chosen, List<BindHolder> inspected)
+    {
+        IEnumerable<BindDecision> waits =
+            from found in chosen.Sources
+            where found.HasData && PathsToSearch.Contains(found.Path)
+            from other in inspected
+            where other.Sources.Exists(source => source.HasVanishedAfter(found))
+            select Wait(
+                $"a task has used {UserText.Short(found.Path)} on {NodeNames.Of(other.Node)} later than on {NodeNames.Of(chosen.Node)}, "
+                + $"but no files are found there now. If its disk is not mounted, mount it. To continue on {NodeNames.Of(chosen.Node)}",
+                chosen.Node.Id);
+        return waits.FirstOrDefault();
     }
 
     private BindDecision Adopt(BindHolder holder)

@@ -185,11 +185,11 @@ internal sealed class BindReview
         BindChoice choice = ChoiceIn(view);
         if (StartsOver)
         {
-            return choice.Make(search, absentUsers: []);
+            return choice.MakeByFoundFiles(search);
         }
         List<string> paths = choice.PathsToSearch;
-        List<Node> removed = DirectoryUsers.FindRemoved(view, paths).ConvertAll(RemovedNode);
-        IEnumerable<Node> unheard = search.Silent.Concat(search.Unchecked).Where(node => DirectoryUsers.HasUsed(view, node.Id, paths));
+        List<Node> removed = PinHistory.FindRemoved(view, paths).ConvertAll(RemovedNode);
+        IEnumerable<Node> unheard = search.Silent.Concat(search.Unchecked).Where(node => PinHistory.HasUsed(view, node.Id, paths));
         return choice.Make(search with { Silent = [.. search.Silent, .. removed] }, [.. unheard, .. removed]);
     }
 
@@ -198,10 +198,10 @@ internal sealed class BindReview
         // If a removed node had the paths, only a person's choice has brought a new service this far.
         if (ServiceData.Of(tx, _service).Directories.Count == 0)
         {
-            DirectoryUsers.ForgetRemoved(tx, _local.ConvertAll(static source => source.Path));
+            PinHistory.ForgetRemoved(tx, _local.ConvertAll(static source => source.Path));
         }
         IEnumerable<BindSource> directories = _local.Where(static source => source.Kind == Kind.Directory);
-        DirectoryUsers.Add(tx, _node.Id, directories.Select(static source => source.Path));
+        PinHistory.Add(tx, _node.Id, directories.Select(static source => source.Path));
     }
 
     private BindChoice ChoiceIn(IStoreView view)

@@ -67,8 +67,7 @@ internal sealed class RestoredBinds(IStoreView view, Service service, Node here,
     private bool IsNewer(BindSource other) => other is { HasData: true, ModifiedAt: not null }
         && local.Exists(own => own.Path == other.Path && (own.ModifiedAt is null || own.ModifiedAt < other.ModifiedAt));
 
-    private bool HasVanished(BindSource other) => other is { HasData: false, UsedAt: not null }
-        && local.Exists(own => own.Path == other.Path && (own.UsedAt is null || own.UsedAt < other.UsedAt));
+    private bool HasVanished(BindSource other) => local.Exists(own => other.HasVanishedAfter(own));
 
     private bool IsOfAnotherService(Node node, string path) => view.TasksByNode(node.Id)
         .Any(task => task.ServiceId != service.Id && task.IsWanted() && HostBinds.PathsOf(task.Spec).Contains(path));

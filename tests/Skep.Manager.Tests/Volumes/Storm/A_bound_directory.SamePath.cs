@@ -176,6 +176,51 @@ public sealed partial class A_bound_directory
         Assert.Equal("n3", NodeOfTask("renamed"));
     });
 
+    [Theory]
+    [InlineData("mount")]
+    [InlineData("continue")]
+    public Task Nor_does_it_while_that_node_lacks_the_disk_and_each_advice_works(string advice) => RunAsync(() =>
+    {
+        Deploy([BindOn("n2", "uploads")]);
+        MoveByHand("n3");
+        Deploy([Shop.Service("gateway")], prune: true);
+        Run(3);
+        Action mount = Disks.Unmount(("n3", StormStack.Directory));
+
+        StartDeployment([BindOn(node: null, "uploads")], prune: true);
+
+        const string Reason = "a task has used /srv/files on n3 later than on n2, but no files are found there now";
+        Assert.Contains(ObserveIncidents(seconds: 40), static incident => incident.Summary.Contains(Reason, StringComparison.Ordinal));
+        if (advice == "mount")
+        {
+            mount();
+        }
+        else
+        {
+            Acknowledged[StormStack.FilesPath] = Disks.Data[("n2", StormStack.Directory)];
+        }
+        string chosen = advice == "mount" ? "n3" : "n2";
+        Change("uploads", spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = chosen);
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task The_wait_for_a_node_that_is_down_outlasts_a_change_of_leader() => RunAsync(() =>
+    {
+        Deploy([BindOn("n2", "uploads")]);
+        MoveByHand("n3");
+        Deploy([Shop.Service("gateway")], prune: true);
+        Run(3);
+        SwitchOff("n3");
+        StartDeployment([BindOn(node: null, "uploads")], prune: true);
+        Run(10);
+
+        ChangeLeader();
+        Run(30);
+
+        Assert.Contains("several nodes have data in /srv/files: n2 (n2), n3 (n3)", AdviceFor("uploads"), StringComparison.Ordinal);
+    });
+
     [Fact]
     public Task A_node_that_is_down_and_never_had_the_path_is_not_waited_for() => RunAsync(() =>
     {

@@ -8,10 +8,10 @@ namespace Skep.Manager.Volumes;
 /// Remembers the directories to which services were pinned on each node, for the time when that node cannot be asked. A record outlasts
 /// its node: removing a node does not say that its data may be given up.
 /// </summary>
-internal static class DirectoryUsers
+internal static class PinHistory
 {
-    private const int MaxBytesPerNode = 64 * 1024;
-    private const int MaxRemovedNodes = 1_000;
+    public const int MaxBytesPerNode = 64 * 1024;
+    public const int MaxRemovedNodes = 1_000;
 
     // They must fit into the transaction of a task's check.
     private const int MaxForgottenAtOnce = 20;

@@ -51,16 +51,17 @@ public static class Fairness
             return true;
         }
         return Level(roles, parent, mine, task) <= Level(roles, parent, theirs, -victim) * Rounding
-            && (theirs is null || HasFairPartWithin(roles, theirs, other));
+            && (theirs is null || IsBehindNoSibling(roles, theirs, other));
     }
 
-    // A share that is behind its siblings would take the lost capacity from them. That lowers their parent's dominant share, which then
-    // preempts the first share in turn.
-    private static bool HasFairPartWithin(RoleLedger roles, string ancestor, string role)
+    // A share that is behind a sibling would take the lost capacity from it. That lowers their parent's dominant share, which then
+    // preempts the first share in turn. Having its fair part is not enough, because siblings can differ in their dominant resource.
+    private static bool IsBehindNoSibling(RoleLedger roles, string ancestor, string role)
     {
         string? child = ancestor == role ? null : ChildToward(ancestor, role);
-        return Level(roles, ancestor, child, default) * Rounding >= FairLevel(roles, ancestor, child)
-            && (child is null || HasFairPartWithin(roles, child, role));
+        double level = Level(roles, ancestor, child, default) * Rounding;
+        return ActiveChildren(roles, ancestor).All(sibling => Level(roles, ancestor, sibling, default) <= level)
+            && (child is null || IsBehindNoSibling(roles, child, role));
     }
 
     private static bool IsGuaranteed(RoleLedger roles, string role, Quantities task) =>
@@ -88,11 +89,14 @@ public static class Fairness
     // Idle shares have no claim, so only the weights of the holders and of the waiting share count.
     private static double FairLevel(RoleLedger roles, string? parent, string? waiting)
     {
-        HashSet<string?> active = [waiting, .. roles.Holders.Where(role => RolePaths.ParentOf(role) == parent)];
-        if (parent is not null && roles.UsedDirectlyBy(parent) != default)
-        {
-            active.Add(null);
-        }
+        HashSet<string?> active = [waiting, .. ActiveChildren(roles, parent)];
         return (parent is null ? 1 : roles.UsedBy(parent).ShareOf(roles.Total)) / active.Sum(child => WeightOf(roles, child));
+    }
+
+    private static IEnumerable<string?> ActiveChildren(RoleLedger roles, string? parent)
+    {
+        IEnumerable<string?> children = roles.Holders.Where(role => RolePaths.ParentOf(role) == parent);
+        bool hasOwnTasks = parent is not null && roles.UsedDirectlyBy(parent) != default;
+        return hasOwnTasks ? children.Append(null) : children;
     }
 }

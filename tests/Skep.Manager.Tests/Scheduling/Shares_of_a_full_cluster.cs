@@ -153,7 +153,7 @@ public sealed class Shares_of_a_full_cluster
     [Slow]
     public void Settle_and_do_not_oscillate()
     {
-        int[] cyclesThroughChildren = [78776722, 32468806];
+        int[] cyclesThroughChildren = [78776722, 32468806, 41762566];
         string[] shares = ["a", "b", "c", "c/x", "c/y"];
         int stopped = 0;
         int seeds = Seeds.For(60, 200, 4000);

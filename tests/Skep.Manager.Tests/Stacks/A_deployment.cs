@@ -286,6 +286,24 @@ public sealed class A_deployment
     }
 
     [Fact]
+    public void That_is_stuck_names_the_current_cause()
+    {
+        _cluster.Start(Shop.Of(Shop.Service("db").With(static spec =>
+        {
+            spec.Task.Placement = new() { Constraints = { "node.labels.ssd==1" } };
+            spec.Task.Resources = new() { Reservations = new() { MemoryBytes = 1L << 50 } };
+        })));
+        Manager.Run(40);
+        Assert.Contains("requires 1 PiB of memory", Assert.Single(_cluster.Troubled()).Message);
+
+        Manager.Change("n1", static node => node.Description.Resources = new() { MemoryBytes = 1L << 51 });
+        Manager.Run(5);
+
+        Assert.Contains("node.labels.ssd", Assert.Single(_cluster.Troubled()).Message);
+        Assert.Equal($"shop_db: {_cluster.Deployment.Step("db").Message}", _cluster.Deployment.Message);
+    }
+
+    [Fact]
     public void Continues_without_an_optional_dependency()
     {
         Deployment deployment =

@@ -85,11 +85,12 @@ internal static class NextSteps
             StepProgress found = progress[index] = progressOf(step);
             TimeSpan waited = now - (step.AppliedAt?.ToDateTimeOffset() ?? now);
             bool isStuck = found.IsBlocked && waited >= StuckAfter;
+            bool isOutdated = isStuck != step.IsStuck || (isStuck && DeploymentText.Cut(found.Text) != step.Message);
             return found.Failure is { } failure ? new(index, State.Failed, failure)
                 : found.IsReady ? new(index, State.Done, found.Text)
                 : waited >= deployment.Timeout.ToTimeSpan() && !(now - found.HeldUntil < deployment.Timeout.ToTimeSpan())
                     ? new(index, State.Failed, $"not ready after {GoDuration.Format(deployment.Timeout)}: {found.Text}")
-                : isStuck != step.IsStuck ? new(index, State.Applied, isStuck ? found.Text : "", isStuck)
+                : isOutdated ? new(index, State.Applied, isStuck ? found.Text : "", isStuck)
                 : null;
         }
     }

@@ -29,24 +29,26 @@ internal static class WhyStackCommand
     {
         string name = ComposeFlags.NameOf(s);
         GetStackResponse stack = await StackCalls.CallAsync(s, c => c.GetAsync(new() { Name = name }, cancellationToken: ct));
-        List<ServiceRow> troubled = [.. stack.Services.Where(static x => !IsReady(x)).OrderBy(static x => x.State)];
+        List<ServiceRow> troubled = [.. stack.Services.Where(IsTroubled).OrderBy(static x => x.State)];
 
         // A service that is ready may still have a route or a port that does not work.
-        IEnumerable<ServiceRow> exposed = stack.Services.Where(static x => IsReady(x) && (x.Ports.Count > 0 || StackRoutes.MayHaveAny(x)));
+        IEnumerable<ServiceRow> exposed =
+            stack.Services.Where(static x => !IsTroubled(x) && (x.Ports.Count > 0 || StackRoutes.MayHaveAny(x)));
         IEnumerable<ServiceRow> asked = troubled.Concat(exposed).Take(MaxExplained);
         ServiceExplanation?[] all = await Task.WhenAll(asked.Select(x => ExplainAsync(s, x, ct)));
-        List<ServiceExplanation> explained = [.. all.OfType<ServiceExplanation>().Where(static x => !x.Converged || IsImpaired(x))];
+        HashSet<string> predecessors = [.. troubled.Where(IsPredecessor).Select(static x => x.Name)];
+        List<ServiceExplanation> explained =
+            [.. all.OfType<ServiceExplanation>().Where(x => !x.Converged || IsImpaired(x) || predecessors.Contains(x.Name))];
         if (s.Json)
         {
             WriteJson(s, stack, explained);
             return;
         }
         int stopped = stack.Services.Count(static x => x.Labels.GetValueOrDefault(SkepLabels.Stopped.Name) == StoppedServices.Stopped);
-        int ready = stack.Services.Count(static x => IsReady(x) && !x.Labels.ContainsKey(StackLabels.StoppedFor));
         string advice = stack.WhyBlocked.Length > 0 ? OneLine.Of(stack.WhyBlocked) : $"to start them: swarmctl stack start {name}";
         s.Output.WriteLine(stopped > 0
             ? $"{name}: {stopped} of {stack.Services.Count} services are stopped; {advice}"
-            : $"{name}: {ready} of {stack.Services.Count} services are ready");
+            : $"{name}: {stack.Services.Count - troubled.Count} of {stack.Services.Count} services are ready");
         foreach (DeploymentStep step in stack.Pending.Where(static step => step.Message.Length > 0))
         {
             s.Output.WriteLine(OneLine.Of($"  {step.Service}: {step.Message}"));
@@ -71,6 +73,11 @@ internal static class WhyStackCommand
                 $"\nand {troubled.Count - MaxExplained} more services that are not ready: see swarmctl stack services {name}");
         }
     }
+
+    private static bool IsTroubled(ServiceRow service) => !IsReady(service) || IsPredecessor(service);
+
+    // A rename has scaled it to 0, so it counts as converged.
+    private static bool IsPredecessor(ServiceRow service) => service.Labels.ContainsKey(StackLabels.StoppedFor);
 
     private static bool IsImpaired(ServiceExplanation service) => service.Reasons.Any(static reason => reason.Kind
         is Reason.Types.Kind.Route or Reason.Types.Kind.SiteCertificate or Reason.Types.Kind.Network or Reason.Types.Kind.NodeNetwork);

@@ -93,12 +93,14 @@ public sealed class Commands_on_a_deployed_stack : StackTest
         (await RunAsync("logs shop blog_web")).Fails("stack shop has no service blog_web; swarmctl stack services shop lists them");
 
     [Fact]
-    public async Task Do_not_call_a_service_ready_that_a_failed_rename_has_stopped()
+    public async Task Explain_a_service_that_a_failed_rename_has_stopped()
     {
-        var predecessor = new ServiceRow { State = ServiceRow.Types.State.Stopped, Labels = { [StackLabels.StoppedFor] = "shop_pg" } };
+        var predecessor = new ServiceRow { Name = "shop_db", State = ServiceRow.Types.State.Stopped };
+        predecessor.Labels[StackLabels.StoppedFor] = "shop_postgres";
+        Manager.Why.Service = new() { Name = "shop_db", Converged = true, Reasons = { new Reason { Summary = "it was renamed" } } };
         Stacks.OnGet = () => new() { Deployment = Failed, Services = { predecessor } };
 
-        Assert.StartsWith("shop: 0 of 1 services are ready", (await RunAsync("why")).Succeeds().Output, StringComparison.Ordinal);
+        Assert.Matches("(?s)^shop: 0 of 1 services are ready.*it was renamed", (await RunAsync("why")).Succeeds().Output);
     }
 
     [Fact]

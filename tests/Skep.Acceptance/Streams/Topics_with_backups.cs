@@ -18,6 +18,9 @@ public sealed class Topics_with_backups
             await producer.BeginAsync("orders", "committed");
             producer.CommitTransaction(TransactionalProducers.Timeout);
         }
+
+        // The marker follows the commit's response, and the offsets below need it before the next record.
+        await Wait.Until("the commit is read", async () => await Brokers.ConsumeAsync(lost, "orders") is ["committed"], lost.LogsAsync);
         string large = new('x', 6_000_000);
         _ = (await KcatAsync(lost, large, "-P", "-X", "message.max.bytes=9000000")).Ok;
         await Brokers.OkAsync(lost, "reset", "billing", "--topic", "orders", "--to", "2");

@@ -52,6 +52,7 @@ public static class HostDirectory
             HasData = hasData,
             Inode = directory.Status.Number,
             ModifiedAt = LatestChange(path).ToTimestamp(),
+            ChangedAt = new() { Seconds = directory.Status.ChangedSeconds, Nanos = (int)directory.Status.ChangedNanos },
         };
     }
 

@@ -4,13 +4,14 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using Skep.Linux;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Agent.Volumes;
 
 /// <summary>
-/// Remembers when a task last started with each host directory. A restored cluster does not know where a service has run since its
-/// backup, and a node that has booted without the directory's disk has no files that would tell.
+/// Remembers when a task last started with each host directory, and on which mount. A restored cluster does not know where a service has
+/// run since its backup, and a node that has booted without the directory's disk has no files that would tell.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore never creates a wait handle.")]
 internal sealed class DirectoryUses
@@ -19,7 +20,7 @@ internal sealed class DirectoryUses
 
     private const string FileName = "directories";
 
-    private readonly ConcurrentDictionary<string, Timestamp> _usedAt = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, BindSource> _uses = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly string _file;
     private readonly TimeProvider _time;
@@ -31,22 +32,50 @@ internal sealed class DirectoryUses
         (_file, _time, _logger) = (Path.Combine(directory, FileName), time, logger);
         foreach (BindSource source in Read())
         {
-            _usedAt[source.Path] = source.UsedAt;
+            _uses[source.Path] = source;
         }
     }
 
     /// <summary>Null if no task has started with the directory.</summary>
-    public Timestamp? LastUseOf(string path) => _usedAt.GetValueOrDefault(path);
+    public Timestamp? LastUseOf(string path) => _uses.GetValueOrDefault(path)?.UsedAt;
+
+    /// <summary>What was found at a path, with what its last use adds to that.</summary>
+    public BindSource Describe(BindSource found) => _uses.TryGetValue(found.Path, out BindSource? use)
+        ? new(found) { UsedAt = use.UsedAt, MissingMountPoint = HasLostMount(found, use) ? use.MountPoint : "" }
+        : found;
 
     /// <summary>Completes when the use is on disk. A full disk does not keep the task from starting.</summary>
     public Task AddAsync(List<string> paths)
     {
         var now = _time.GetUtcNow().ToTimestamp();
-        return WriteAsync(paths.ConvertAll(path => new BindSource { Path = path, UsedAt = now }));
+        return WriteAsync(paths.ConvertAll(path => new BindSource { Path = path, UsedAt = now, MountPoint = MountPointOf(path) }));
+    }
+
+    /// <summary>Adds the uses of the directories that are on another mount than before, unless theirs is missing.</summary>
+    /// <param name="described">The directories with which a task is about to start.</param>
+    public Task AddMountsAsync(IEnumerable<BindSource> described)
+    {
+        var now = _time.GetUtcNow().ToTimestamp();
+        IEnumerable<BindSource> changed =
+            from source in described
+            where source is { MountPoint.Length: > 0, MissingMountPoint: "" } && source.MountPoint != MountPointOf(source.Path)
+            select new BindSource { Path = source.Path, UsedAt = now, MountPoint = source.MountPoint };
+        return WriteAsync([.. changed]);
     }
 
     /// <summary>Adds the uses of the directories that have none recorded.</summary>
     public Task AddMissedAsync(IEnumerable<BindSource> uses) => WriteAsync([.. uses.Where(use => LastUseOf(use.Path) is null)]);
+
+    // The path then leads to the file system above the mount point, which may have an old copy. If the directory there has changed since
+    // the last use, a person has put the data there, or has agreed to continue without it.
+    private static bool HasLostMount(BindSource found, BindSource use)
+    {
+        bool isOnParentMount = found.MountPoint.Length > 0 && use.MountPoint.Length > found.MountPoint.Length
+            && HostBinds.IsWithin(use.MountPoint, found.MountPoint.TrimEnd('/'));
+        return isOnParentMount && (found.ChangedAt is null || found.ChangedAt < use.UsedAt);
+    }
+
+    private string MountPointOf(string path) => _uses.GetValueOrDefault(path)?.MountPoint ?? "";
 
     private async Task WriteAsync(List<BindSource> uses)
     {
@@ -58,10 +87,9 @@ internal sealed class DirectoryUses
         await _turn.WaitAsync();
         try
         {
-            uses.ForEach(use => _usedAt[use.Path] = use.UsedAt);
+            uses.ForEach(use => _uses[use.Path] = use);
             ForgetOldest();
-            IEnumerable<BindSource> all = _usedAt.Select(static use => new BindSource { Path = use.Key, UsedAt = use.Value });
-            WholeFile.Write(_file, new BindSourceList { Paths = { all } }.ToByteArray());
+            WholeFile.Write(_file, new BindSourceList { Paths = { _uses.Values } }.ToByteArray());
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -75,9 +103,9 @@ internal sealed class DirectoryUses
 
     private void ForgetOldest()
     {
-        foreach ((string path, _) in _usedAt.ToArray().OrderByDescending(static use => use.Value).Skip(MaxPaths))
+        foreach (BindSource use in _uses.Values.OrderByDescending(static use => use.UsedAt).Skip(MaxPaths))
         {
-            _usedAt.TryRemove(path, out _);
+            _uses.TryRemove(use.Path, out _);
         }
     }
 

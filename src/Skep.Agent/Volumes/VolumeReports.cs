@@ -56,12 +56,22 @@ internal sealed class VolumeReports(
         {
             return null;
         }
+        IEnumerable<BindSource> directories = [];
         (_, string reason, string? failure) = await TryReportAsync(InspectAsync, ct);
-        return failure ?? (reason.Length > 0 ? reason : null);
+        if (failure is not null || reason.Length > 0)
+        {
+            return failure ?? reason;
+        }
+        if (isStarting)
+        {
+            await uses.AddMountsAsync(directories);
+        }
+        return null;
 
         async Task<VolumeReport> InspectAsync()
         {
             VolumeReport report = await InspectAllAsync(task, names, ct);
+            directories = report.BindSources;
             report.IsStarting = isStarting;
             report.Twin = (isStarting ? await volumes.FindTwinAsync(task, ct) : null) ?? "";
             return report;
@@ -83,8 +93,7 @@ internal sealed class VolumeReports(
     public async Task<List<BindSource>> InspectPathsAsync(IEnumerable<string> paths, CancellationToken ct)
     {
         List<BindSource> found = await volumes!.InspectPathsAsync(paths, ct);
-        found.ForEach(source => source.UsedAt = uses.LastUseOf(source.Path));
-        return found;
+        return found.ConvertAll(uses.Describe);
     }
 
     /// <summary>Tells the leader which volumes of its image a task has, and which of them it has written.</summary>

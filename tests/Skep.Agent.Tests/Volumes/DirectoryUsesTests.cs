@@ -2,6 +2,7 @@ using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Agent.Volumes;
+using Skep.V1;
 
 namespace Skep.Agent.Tests.Volumes;
 
@@ -59,6 +60,44 @@ public sealed class DirectoryUsesTests : IDisposable
         await Open().AddMissedAsync([new() { Path = "/srv/a", UsedAt = _time.GetUtcNow().AddHours(1).ToTimestamp() }]);
 
         Assert.Equal(_time.GetUtcNow(), Open().LastUseOf("/srv/a")?.ToDateTimeOffset());
+    }
+
+    [Theory]
+    [InlineData("/srv/disk", "/", "/srv/disk")]
+    [InlineData("/srv/disk", "/srv", "/srv/disk")]
+    [InlineData("/srv/disk", "/srv/disk", "")]
+    [InlineData("/srv", "/srv/disk", "")] // a new disk
+    [InlineData("/srv/disk", "/mnt", "")] // a link to the disk's new place
+    [InlineData("/srv/disk", "", "")] // the path could not be inspected
+    public async Task A_mount_is_missing_if_the_path_leads_to_one_above_it(string used, string now, string missing)
+    {
+        await Open().AddMountsAsync([new() { Path = "/srv/disk/a", MountPoint = used }]);
+        await Open().AddAsync(["/srv/disk/a"]);
+
+        Assert.Equal(missing, Open().Describe(new() { Path = "/srv/disk/a", MountPoint = now }).MissingMountPoint);
+    }
+
+    [Theory]
+    [InlineData(-1, "/srv")]
+    [InlineData(1, "")]
+    public async Task A_directory_that_has_changed_since_its_last_use_replaces_the_mount(int minutesAfterUse, string missing)
+    {
+        await Open().AddMountsAsync([new() { Path = "/srv/a", MountPoint = "/srv" }]);
+        var changedAt = _time.GetUtcNow().AddMinutes(minutesAfterUse).ToTimestamp();
+
+        Assert.Equal(missing, Open().Describe(new() { Path = "/srv/a", MountPoint = "/", ChangedAt = changedAt }).MissingMountPoint);
+    }
+
+    [Fact]
+    public async Task A_start_that_no_manager_has_checked_does_not_replace_a_missing_mount()
+    {
+        DirectoryUses uses = Open();
+        await uses.AddMountsAsync([new() { Path = "/srv/a", MountPoint = "/srv" }]);
+        var found = new BindSource { Path = "/srv/a", MountPoint = "/" };
+
+        await uses.AddMountsAsync([uses.Describe(found)]);
+
+        Assert.Equal("/srv", uses.Describe(found).MissingMountPoint);
     }
 
     [Fact]

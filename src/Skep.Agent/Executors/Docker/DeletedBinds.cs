@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
 using Skep.Api;
 using SpecMount = Docker.Swarmkit.V1.Mount;
@@ -9,11 +8,10 @@ namespace Skep.Agent.Executors.Docker;
 /// Finds a bound directory that was deleted on the node while its container runs. The container keeps the deleted directory, even if the
 /// path is created again: it is empty, and nothing can be written to it.
 /// </summary>
-internal sealed partial class DeletedBinds(SwarmTask task)
+internal sealed class DeletedBinds(SwarmTask task)
 {
     // The kernel appends this to the root of such a mount; see proc_pid_mountinfo(5).
     private const string DeletedSuffix = "//deleted";
-    private const int RootField = 3, MountPointField = 4;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
 
@@ -68,10 +66,9 @@ internal sealed partial class DeletedBinds(SwarmTask task)
         try
         {
             IEnumerable<string> mountPoints =
-                from line in File.ReadLines($"/proc/{pid}/mountinfo")
-                let fields = line.Split(' ')
-                where fields[RootField].EndsWith(DeletedSuffix, StringComparison.Ordinal)
-                select Unescape(fields[MountPointField]);
+                from mount in MountTable.Of(pid)
+                where mount.Root.EndsWith(DeletedSuffix, StringComparison.Ordinal)
+                select mount.Point;
             return [.. mountPoints];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -81,10 +78,4 @@ internal sealed partial class DeletedBinds(SwarmTask task)
             return [];
         }
     }
-
-    private static string Unescape(string path) =>
-        OctalEscape().Replace(path, static match => ((char)Convert.ToInt32(match.Groups[1].Value, 8)).ToString());
-
-    [GeneratedRegex(@"\\([0-7]{3})")]
-    private static partial Regex OctalEscape();
 }

@@ -98,7 +98,11 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         return twins.FirstOrDefault();
     }
 
-    public void CreatePath(string path) => Directory.CreateDirectory(path, CreatedPathMode);
+    public void CreatePath(string path)
+    {
+        Directory.CreateDirectory(path, CreatedPathMode);
+        Directory.SetLastAccessTimeUtc(path, services.Options.Time.GetUtcNow().UtcDateTime);
+    }
 
     public async Task WatchAsync(Action onChange, CancellationToken ct)
     {
@@ -230,7 +234,10 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
     {
         try
         {
-            return HostDirectory.Inspect(path);
+            // Inspecting it comes first, because that triggers an automount.
+            BindSource source = HostDirectory.Inspect(path);
+            source.MountPoint = MountTable.Above(HostPath.Resolve(path))?.Point ?? "";
+            return source;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -133,14 +133,14 @@ internal sealed partial class TaskFiles(string directory, ILogger logger)
             }
 
             Directory.CreateDirectory(directory, OwnerOnly);
-            (string point, string type, string[] options) = MountAbove(directory);
-            if (type is not ("tmpfs" or "ramfs"))
+            MountEntry? mount = MountTable.Above(directory);
+            if (mount is not { Type: "tmpfs" or "ramfs" })
             {
                 MountTmpfs();
             }
-            else if (options.Contains("noexec"))
+            else if (mount.Options.Contains("noexec"))
             {
-                AllowExecution(isMountPoint: point == directory);
+                AllowExecution(isMountPoint: mount.Point == directory);
             }
 
             _isReady = true;
@@ -171,26 +171,6 @@ internal sealed partial class TaskFiles(string directory, ILogger logger)
         {
             DockerLog.FilesNotExecutable(logger, directory, Marshal.GetLastPInvokeErrorMessage());
         }
-    }
-
-    /// <summary>The nearest mount at or above a path.</summary>
-    private static (string Point, string Type, string[] Options) MountAbove(string path)
-    {
-        (string Point, string Type, string[] Options) best = ("", "", []);
-        foreach (string line in File.ReadLines("/proc/self/mountinfo"))
-        {
-            // 36 35 98:0 /root /mount/point options … - type source options
-            string[] fields = line.Split(' ');
-            int dash = Array.IndexOf(fields, "-");
-            string point = fields[4].Replace("\\040", " ", StringComparison.Ordinal);
-            bool isAbove = path == point || path.StartsWith(point == "/" ? "/" : point + "/", StringComparison.Ordinal);
-            if (isAbove && point.Length >= best.Point.Length)
-            {
-                best = (point, fields[dash + 1], fields[5].Split(','));
-            }
-        }
-
-        return best;
     }
 
     private const nuint NoSuid = 2;

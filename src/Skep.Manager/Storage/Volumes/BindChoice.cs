@@ -51,7 +51,7 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
         {
             return AskToChoose([chosen.Node, .. others]);
         }
-        return WaitForVanished(chosen, inspected) ?? decision;
+        return WaitForVanished(chosen, inspected) ?? WaitForMount(chosen, inspected) ?? decision;
     }
 
     public BindDecision MakeByFoundFiles(BindSearch search)
@@ -143,6 +143,20 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
         return waits.FirstOrDefault();
     }
 
+    // The only files may be on a disk that is not mounted.
+    private BindDecision? WaitForMount(BindHolder chosen, List<BindHolder> inspected)
+    {
+        IEnumerable<BindDecision> waits =
+            from other in inspected
+            where other.Node.Id != chosen.Node.Id
+            from source in other.Sources
+            where source.LacksMount() && PathsToSearch.Contains(source.Path) && !PathsWithData(chosen).Contains(source.Path)
+            select Wait(
+                $"{source.DescribeMissingMount(other.Node)}. Mount it. To start on {NodeNames.Of(chosen.Node)} without its files",
+                chosen.Node.Id);
+        return waits.FirstOrDefault();
+    }
+
     private BindDecision Adopt(BindHolder holder)
     {
         if (holder.Sources.Find(static source => source.ForeignWriter.Length > 0) is not { } busy)
@@ -173,8 +187,10 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
 
     private BindDecision AskToChoose(IEnumerable<Node> nodes)
     {
-        string names = UserText.List(nodes.Select(static node => $"{NodeNames.Of(node)} ({node.Id})"));
+        string names = UserText.List(nodes.Select(static node => $"{NodeNames.Of(node)} ({node.Id}{(IsDown(node) ? ", down" : "")})"));
         return Wait($"several nodes have data in {Paths(local)}: {names}. Choose one", "NODE_ID") with { Rivals = [.. nodes] };
+
+        static bool IsDown(Node node) => node.Status?.State == NodeStatus.Types.State.Down;
     }
 
     private BindDecision Wait(string reason, string nodeId) =>

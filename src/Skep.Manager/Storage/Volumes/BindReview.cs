@@ -64,7 +64,8 @@ internal sealed class BindReview
         if (PinnedNodeId is null && !ServiceData.MayPin(tx, _service, SkepLabels.BindNode))
         {
             NoteUnpinned(tx);
-            return false;
+            instructions.WaitReason = WhyWaitForMount() ?? "";
+            return instructions.WaitReason.Length > 0;
         }
         string? nodeId = PinnedNodeId;
         if (nodeId is null)
@@ -79,6 +80,13 @@ internal sealed class BindReview
             if (nodeId is null)
             {
                 return decision.WaitReason.Length > 0;
+            }
+
+            // It may be a network file system, which pins nothing once it is mounted.
+            if (nodeId == _node.Id && DirectoriesKnownOn(tx, nodeId).Count == 0 && WhyWaitForMount() is { } unmounted)
+            {
+                instructions.WaitReason = unmounted;
+                return true;
             }
             Pin(tx, nodeId);
             if (TryInheritRestore(tx, nodeId))
@@ -105,18 +113,23 @@ internal sealed class BindReview
             return false;
         }
         string? outdated = IsFirstAfterRestore(tx) ? new RestoredBinds(tx, _service, _node, _local).WhyWait(search) : null;
-        if ((outdated ?? WhyNotCreated(AddedPaths(tx), search)) is { } reason)
+
+        // A service whose spec names the node from the start has not been through Pin.
+        Dictionary<string, ulong> own = new(ServiceData.Of(tx, _service).Directories);
+        Dictionary<string, ulong> known = own.Count > 0 ? own : DirectoriesKnownOn(tx, nodeId);
+
+        // For data that is missing, the check below has the advice.
+        string? lacksMount = _local.Exists(source => IsMissing(source, known)) ? null : WhyWaitForMount();
+        if ((outdated ?? lacksMount ?? WhyNotCreated(AddedPaths(tx), search)) is { } reason)
         {
             instructions.WaitReason = reason;
             return true;
         }
 
         NoteUse(tx);
-
-        // A service whose spec names the node from the start has not been through Pin.
-        Dictionary<string, ulong> known = ServiceData.Of(tx, _service).Directories.Count == 0 ? DirectoriesKnownOn(tx, nodeId) : [];
         ServiceData.Change(tx, _service, found =>
         {
+            found.Directories.Clear();
             found.Directories.Add(known);
             found.RestoredAt = IsRunning ? found.RestoredAt : null;
             found.RivalNodeIds.Clear();
@@ -129,6 +142,10 @@ internal sealed class BindReview
         view.List<Service>().Where(service => HostBinds.NodeOf(service.Spec) == nodeId).Select(service => ServiceData.Of(view, service));
 
     private static Node RemovedNode(string id) => new() { Id = id, Description = new() { Hostname = "a removed node" } };
+
+    // An application may empty its directory. An empty one that is also another one is a mount point without its disk.
+    private static bool IsMissing(BindSource source, IDictionary<string, ulong> known) =>
+        known.TryGetValue(source.Path, out ulong inode) && !source.HasData && (source.Kind == Kind.Missing || source.Inode != inode);
 
     // A directory that has changed since then had a task that ran through the restore, or a person has chosen it.
     private bool IsFirstAfterRestore(IStoreView view) => PinnedNodeId == _node.Id && !IsRunning
@@ -176,6 +193,11 @@ internal sealed class BindReview
             + $"{NodeNames.Of(_node)}, where the service stays, but {where}. Copy the directory, or create it to start empty. "
             + $"To move the service instead: {move}";
     }
+
+    private string? WhyWaitForMount() => !IsRunning && !StartsOver && _local.Find(static source => source.LacksMount()) is { } source
+        ? $"waiting, because {source.DescribeMissingMount(_node)}. Mount it, and the task continues. To continue without it, "
+            + (source.Kind == Kind.Missing ? "create the directory" : "update the directory's time with touch")
+        : null;
 
     private bool Fits(Node node) =>
         Feasibility.Fits(TaskRequirements.Of(_task), new NodeState(node), FeasibilityFilters.Constraints | FeasibilityFilters.Platform);
@@ -289,9 +311,7 @@ internal sealed class BindReview
         (found.MissingPath, found.UnpinnedNodeId) = ("", "");
         foreach (BindSource path in _local)
         {
-            // An application may empty its directory. An empty one that is also another one is a mount point without its disk.
-            bool isKnown = found.Directories.TryGetValue(path.Path, out ulong inode);
-            if (isKnown && !path.HasData && (path.Kind == Kind.Missing || path.Inode != inode))
+            if (IsMissing(path, found.Directories))
             {
                 found.MissingPath = path.Path;
                 instructions.WaitReason = $"waiting, because {BindAdvice.Missing(_service, path.Path, _node).Summary}";
@@ -299,6 +319,11 @@ internal sealed class BindReview
             else if (path.Kind == Kind.Directory)
             {
                 found.Directories[path.Path] = path.Inode;
+                if (StartsOver && path.LacksMount())
+                {
+                    // Otherwise the task would wait for that mount at its next check.
+                    instructions.CreatePaths.Add(path.Path);
+                }
             }
             else if (HostBinds.MayCreate(_service.Spec, path.Path))
             {

@@ -98,7 +98,7 @@ internal sealed partial class VolumeChecker(
 
         Service? FindChanged(IStoreView view) =>
             view.Get<SwarmTask>(taskId) is { } task && task.NodeId == node.Id && view.Get<Service>(task.ServiceId) is { } service
-            && ServiceData.WaitOf(view, task) != reason ? service : null;
+            && ServiceData.WaitOf(view, task) != reason && !IsOtherSlotWaiting(view, task, service) ? service : null;
 
         void Write(WriteTransaction tx)
         {
@@ -108,6 +108,11 @@ internal sealed partial class VolumeChecker(
             }
         }
     }
+
+    // A service records one wait. Replicas that replaced each other's would write to the store at each of their attempts.
+    private static bool IsOtherSlotWaiting(IStoreView view, SwarmTask task, Service service) =>
+        ServiceData.Of(view, service) is { WaitReason.Length: > 0 } recorded && view.Get<SwarmTask>(recorded.WaitingTaskId) is { } other
+        && other.Slot != task.Slot && other.IsWanted() && other.Observed() <= TaskState.Ready;
 
     // Changes the records that disagree with a node's disk.
     private async Task ReviewAsync(Node node, IEnumerable<DiskVolume> disks, CancellationToken ct)
@@ -233,6 +238,11 @@ internal sealed partial class VolumeChecker(
             return "waiting for its removal, because the managers do not know it";
         }
 
+        // The directories of such a task are not reviewed, and its node may not have its new state yet.
+        if (!task.IsWanted() && report.BindSources.Count > 0)
+        {
+            return "waiting for its shutdown";
+        }
         if (ImageVolumeAdoption.WhyWait(view, task) is { } notKept)
         {
             return notKept;

@@ -72,7 +72,7 @@ public sealed partial class A_bound_directory
 
         StartDeployment([BindOn(node: null, "renamed"), remaining]);
 
-        const string Reason = "several nodes have data in /srv/files: n3 (n3), n2 (n2)";
+        const string Reason = "several nodes have data in /srv/files: n3 (n3), n2 (n2, down)";
         Assert.Contains(ObserveIncidents(seconds: 40), static incident => incident.Summary.Contains(Reason, StringComparison.Ordinal));
         Cluster.Set("n2", NodeStatus.Types.State.Ready);
         Agents["n2"].Connect();
@@ -92,7 +92,7 @@ public sealed partial class A_bound_directory
         StartDeployment([BindOn(node: null, "uploads")], prune: true);
         Run(10);
 
-        Assert.Contains("several nodes have data in /srv/files: n2 (n2), n3 (n3)", AdviceFor("uploads"), StringComparison.Ordinal);
+        Assert.Contains("several nodes have data in /srv/files: n2 (n2), n3 (n3, down)", AdviceFor("uploads"), StringComparison.Ordinal);
 
         // Nor when that node is removed, until a person chooses the old copy.
         Cluster.Write(static tx => tx.Remove<Node>("n3"));
@@ -218,7 +218,7 @@ public sealed partial class A_bound_directory
         ChangeLeader();
         Run(30);
 
-        Assert.Contains("several nodes have data in /srv/files: n2 (n2), n3 (n3)", AdviceFor("uploads"), StringComparison.Ordinal);
+        Assert.Contains("several nodes have data in /srv/files: n2 (n2), n3 (n3, down)", AdviceFor("uploads"), StringComparison.Ordinal);
     });
 
     [Fact]

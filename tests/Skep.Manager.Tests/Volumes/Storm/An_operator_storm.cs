@@ -203,7 +203,7 @@ public sealed partial class An_operator_storm : AgentCluster
             [(Data, StormStack.DataPath), (CacheVolume, SimulatedContainer.ImagePath), (StormStack.Directory, StormStack.FilesPath)], 1)[0];
         string node = HomeOf(volume, path);
         Agents[node].Engine.KillAll();
-        _mountDisk = Disks.Unmount((node, volume));
+        _mountDisk = volume == StormStack.Directory ? Agents[node].Engine.BootWithoutDisk(volume) : Disks.Unmount((node, volume));
         RunAWhile();
         Choose([BackUp, Update, Rename]);
     }

@@ -1,4 +1,5 @@
 using Docker.Swarmkit.V1;
+using Google.Protobuf.WellKnownTypes;
 using Skep.Agent.Executors;
 using Skep.Storage;
 using Skep.V1;
@@ -9,6 +10,10 @@ namespace Skep.Manager.Tests.Volumes;
 internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThread thread, TimeProvider time, PlantedFault planted)
     : IExecutor, IVolumeDirectories
 {
+    private const string DiskMountPoint = "/srv";
+
+    private readonly HashSet<string> _untouched = [];
+    private string _mountPoint = DiskMountPoint;
     private volatile Action? _onChange;
 
     public string Node => node;
@@ -39,17 +44,46 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
     /// <summary>What a restart of the engine or of its machine does.</summary>
     public void KillAll() => Running.ToList().ForEach(static container => container.Exit(code: 137));
 
+    /// <summary>Boots without the disk that is mounted at <c>/srv</c>.</summary>
+    /// <param name="hidden">The writes in the directory that the mount was hiding; null if there is none.</param>
+    /// <returns>What mounts it again.</returns>
+    public Action BootWithoutDisk(string path, long? hidden = null)
+    {
+        KillAll();
+        Action restoreFiles = disks.Unmount((node, path));
+        _mountPoint = "/";
+        if (hidden is { } writes)
+        {
+            disks.Data[(node, path)] = writes;
+            _untouched.Add(path);
+        }
+        return () =>
+        {
+            restoreFiles();
+            _mountPoint = DiskMountPoint;
+        };
+    }
+
+    /// <summary>Creates a directory, or updates its time.</summary>
+    public void Touch(string path)
+    {
+        disks.Data.TryAdd((node, path), 0);
+        _untouched.Remove(path);
+    }
+
     public BindSource InspectPath(string path) => disks.Data.TryGetValue((node, path), out long writes)
         ? new()
         {
             Path = path,
             Kind = BindSource.Types.Kind.Directory,
             HasData = writes > 0,
-            Inode = 1,
+            Inode = _mountPoint == DiskMountPoint ? 1UL : 2UL,
             ForeignWriter = ForeignWriter,
             ModifiedAt = new() { Seconds = disks.ModifiedAt((node, path)) },
+            ChangedAt = _untouched.Contains(path) ? new() : time.GetUtcNow().ToTimestamp(),
+            MountPoint = _mountPoint,
         }
-        : new() { Path = path, Kind = BindSource.Types.Kind.Missing };
+        : new() { Path = path, Kind = BindSource.Types.Kind.Missing, MountPoint = _mountPoint };
 
     public bool Handles(SwarmTask task) => true;
 
@@ -66,7 +100,7 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
         thread.RunAsync(() => paths.Select(InspectPath).ToList());
 
     // The agent's next request is served after this one.
-    public void CreatePath(string path) => _ = thread.RunAsync(() => disks.Data.TryAdd((node, path), 0));
+    public void CreatePath(string path) => _ = thread.RunAsync(() => Touch(path));
 
     public Task WatchAsync(Action onChange, CancellationToken ct)
     {

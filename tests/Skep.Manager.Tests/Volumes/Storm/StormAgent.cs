@@ -57,7 +57,7 @@ internal sealed class StormAgent : IAsyncDisposable
     public bool IsConnected => _session is not null;
 
     /// <summary>What the agent responds when the leader asks for a directory.</summary>
-    public BindSource InspectPath(string path) => new(Engine.InspectPath(path)) { UsedAt = _uses.LastUseOf(path) };
+    public BindSource InspectPath(string path) => _uses.Describe(Engine.InspectPath(path));
 
     public void Connect()
     {

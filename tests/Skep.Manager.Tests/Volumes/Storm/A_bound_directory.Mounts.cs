@@ -1,0 +1,146 @@
+using Skep.Manager.Tests.Stacks;
+using Skep.Specs.Labels;
+
+namespace Skep.Manager.Tests.Volumes;
+
+// When its node has booted without the file system on which it was used.
+public sealed partial class A_bound_directory
+{
+    private const string NotMounted = "/srv is not mounted on n3, where a task has used /srv/files on that file system";
+
+    [Theory]
+    [InlineData("n3", null)]
+    [InlineData("n3", 0L)]
+    [InlineData(null, null)]
+    [InlineData(null, 0L)]
+    [InlineData(null, 1L)]
+    public Task A_service_that_is_created_again_waits_until_its_disk_is_mounted(string? label, long? hidden) => RunAsync(() =>
+    {
+        Action mount = RemoveAndBootWithoutDisk(hidden);
+
+        StartDeployment([BindOn(label, "uploads")], prune: true);
+
+        Assert.Contains(ObserveIncidents(seconds: 40), static incident => incident.Summary.Contains(NotMounted, StringComparison.Ordinal));
+        mount();
+        RunUntilWritten(StormStack.FilesPath);
+        Assert.Equal("n3", NodeOfTask("uploads"));
+    });
+
+    [Theory]
+    [InlineData(null, "To continue without it, create the directory")]
+    [InlineData(0L, "To continue without it, update the directory's time with touch")]
+    public Task It_starts_without_the_disk_as_advised_and_does_not_wait_again(long? hidden, string advice) => RunAsync(() =>
+    {
+        _ = RemoveAndBootWithoutDisk(hidden);
+        StartDeployment([BindOn("n3", "uploads")], prune: true);
+        Run(10);
+        Assert.Contains(advice, AdviceFor("uploads"), StringComparison.Ordinal);
+
+        Acknowledged[StormStack.FilesPath] = 0;
+        Agents["n3"].Engine.Touch(StormStack.Directory);
+
+        RunUntilWritten(StormStack.FilesPath);
+        Agents["n3"].Engine.KillAll();
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task It_starts_on_another_node_as_advised() => RunAsync(() =>
+    {
+        _ = RemoveAndBootWithoutDisk(hidden: null);
+        Cluster.Drain("n2");
+        Cluster.Drain("n3");
+        StartDeployment([BindOn(node: null, "uploads")], prune: true);
+        Run(10);
+        Assert.Matches($"{NotMounted}. Mount it. To start on n1 without its files: .*bind-node=n1", AdviceFor("uploads"));
+
+        Acknowledged[StormStack.FilesPath] = 0;
+        Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n1");
+
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_pinned_service_does_not_start_on_the_old_copy_that_the_mount_was_hiding() => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        Run(3);
+
+        Action mount = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden: 1);
+
+        Assert.Contains(ObserveIncidents(seconds: 40), static incident => incident.Summary.Contains(NotMounted, StringComparison.Ordinal));
+        mount();
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task Nor_does_its_successor() => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        Run(3);
+        Action mount = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden: 1);
+
+        StartDeployment([BindOn(node: null, "renamed")], prune: true);
+        Run(15);
+
+        Assert.Contains(NotMounted, AdviceFor("renamed"), StringComparison.Ordinal);
+        mount();
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(0L)]
+    public Task A_pinned_service_whose_disk_is_lost_starts_over_with_one_command(long? hidden) => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        Cluster.Drain("n1");
+        Cluster.Drain("n2");
+        _ = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden);
+        Run(10);
+        Assert.Matches("directory /srv/files is missing on node n3.*skep.bind-node=any", Assert.Single(Problems));
+
+        Acknowledged[StormStack.FilesPath] = 0;
+        Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = SkepLabels.AnyNode);
+
+        RunUntilWritten(StormStack.FilesPath);
+        Assert.Empty(Problems);
+    });
+
+    [Fact]
+    public Task A_service_that_is_not_pinned_waits_for_the_mount_too() => RunAsync(() =>
+    {
+        Cluster.Drain("n1");
+        Cluster.Drain("n2");
+        Agents["n3"].Engine.Touch(StormStack.Directory);
+        Deploy([_file.WithBind.With(static spec => spec.Annotations.Labels["skep.volumes"] = "per-node")]);
+
+        Action mount = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden: 0);
+        Run(10);
+
+        Assert.Contains(NotMounted, AdviceFor("uploads"), StringComparison.Ordinal);
+        mount();
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_service_that_has_left_a_lost_disk_is_renamed_without_a_wait() => RunAsync(() =>
+    {
+        Deploy([BindOn("n1", "uploads")]);
+        MoveByHand("n2");
+        _ = Agents["n1"].Engine.BootWithoutDisk(StormStack.Directory);
+
+        Deploy([BindOn(node: null, "renamed")], prune: true);
+
+        Assert.Equal("n2", NodeOfTask("renamed"));
+    });
+
+    private Action RemoveAndBootWithoutDisk(long? hidden)
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        Run(3);
+        Deploy([Shop.Service("gateway")], prune: true);
+        Run(3);
+        return Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden);
+    }
+}

@@ -5,6 +5,8 @@ namespace Skep.TestCluster;
 /// <summary>One swarmd: its state directory, its flags and its process, which can be killed and started again.</summary>
 internal sealed class Daemon(string directory, string name, string[] flags, string[] wrapper) : IAsyncDisposable
 {
+    private const int TerminatedExitCode = 143;
+
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
     private Process? _process;
 
@@ -40,6 +42,8 @@ internal sealed class Daemon(string directory, string name, string[] flags, stri
 
     public string Log => Posix.Read(LogPath);
 
+    private bool IsRelease => Release.V0_2.Contains(Program) || Release.V0_3.Contains(Program);
+
     /// <summary>Has this flag another value from the next start on.</summary>
     public void Set(string flag, string value) =>
         flags = Array.IndexOf(flags, flag) is >= 0 and int at
@@ -50,7 +54,7 @@ internal sealed class Daemon(string directory, string name, string[] flags, stri
     public Daemon Start(params string[] once)
     {
         // As the guide says for a downgrade by hand.
-        if (TrafficProcesses.Count > 0 && (Release.V0_2.Contains(Program) || Release.V0_3.Contains(Program)))
+        if (TrafficProcesses.Count > 0 && IsRelease)
         {
             using var stopping = Process.Start(Programs.Swarmd, ["stop-traffic", "-d", StateDirectory]);
             stopping.WaitForExit();
@@ -86,6 +90,16 @@ internal sealed class Daemon(string directory, string name, string[] flags, stri
     {
         Signal(Posix.Kill);
         await EndedAsync();
+    }
+
+    /// <summary>Stops it with SIGTERM, and checks that this build has stopped in order.</summary>
+    public async Task StopAsync()
+    {
+        Signal(Posix.Terminate);
+        int exitCode = await EndedAsync();
+
+        // A daemon that has not stopped after 15 s ends itself. A release cannot be changed, so an upgrade must cope with that.
+        Assert.True(exitCode == 0 || (IsRelease && exitCode == TerminatedExitCode), $"{Name} exited with {exitCode}:\n{Log}");
     }
 
     /// <summary>Waits until it has ended by itself.</summary>

@@ -24,8 +24,7 @@ public sealed class A_quorum_lost_permanently
         Assert.All(lost, d => Assert.Contains($"{d.Name} ({d.Address})", refused.Errors, StringComparison.Ordinal));
         Assert.Contains("swarmd --force-new-cluster", await c.OkAsync("cluster", "status"), StringComparison.Ordinal);
 
-        left.Signal(Posix.Terminate);
-        Assert.Equal(0, await left.EndedAsync());
+        await left.StopAsync();
         left.Start("--force-new-cluster");
         await c.WrittenAsync(() => c.OkAsync("service", "create", "--name", "alone", "--image", "redis", "--replicas", "0"));
         Assert.All(

@@ -32,8 +32,7 @@ public sealed class An_upgrade
         foreach (Daemon manager in c.Daemons)
         {
             Assert.NotEqual(0, (await c.CtlAsync("cluster", "finalize-upgrade")).Exit);
-            manager.Signal(Posix.Terminate);
-            Assert.Equal(0, await manager.EndedAsync());
+            await manager.StopAsync();
             manager.Program = Programs.Swarmd;
             await c.ReturnAsync(manager, 3);
             c.Ask(manager);

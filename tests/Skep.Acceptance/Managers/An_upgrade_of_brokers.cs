@@ -109,8 +109,7 @@ public sealed class An_upgrade_of_brokers
     // The release salvages the other segments, and takes the start of the second one for that of the log.
     private static async Task LoseFirstSegmentAsync(SkepCluster c, Daemon broker)
     {
-        broker.Signal(Posix.Terminate);
-        Assert.Equal(0, await broker.EndedAsync());
+        await broker.StopAsync();
         string directory = StoredRecords.DirectoryOf(broker);
         File.Delete(StoredRecords.Segments(directory)[0]);
         File.Delete(Path.Combine(directory, "partitions"));
@@ -137,8 +136,7 @@ public sealed class An_upgrade_of_brokers
 
     private static async Task RestartAsync(SkepCluster c, Daemon node, string program)
     {
-        node.Signal(Posix.Terminate);
-        Assert.Equal(0, await node.EndedAsync());
+        await node.StopAsync();
         node.Program = program;
         await c.ReturnAsync(node, 3);
     }

@@ -47,8 +47,7 @@ public sealed partial class Locked_managers
         third.Start();
         await WaitsAsync(c, third);
         Assert.NotEqual(0, (await OnAsync(c, third, key, "cluster", "unlock")).Exit);
-        third.Signal(Posix.Terminate);
-        Assert.Equal(0, await third.EndedAsync());
+        await third.StopAsync();
         third.Start();
         await WaitsAsync(c, third);
         (await OnAsync(c, third, next, "cluster", "unlock")).Ok.ToString();

@@ -32,7 +32,7 @@ public sealed class Moved_managers
             await client.CreateAsync("/before");
         }
 
-        await Task.WhenAll(c.Daemons.Select(StopAsync));
+        await Task.WhenAll(c.Daemons.Select(static daemon => daemon.StopAsync()));
         Move(managers);
         foreach (Daemon daemon in c.Daemons)
         {
@@ -70,7 +70,7 @@ public sealed class Moved_managers
     public async Task Without_a_hint_every_message_suggests_one_before_it_suggests_dropping_managers()
     {
         await using SkepCluster c = await SkepCluster.StartManagersAsync(3);
-        await Task.WhenAll(c.Daemons.Select(StopAsync));
+        await Task.WhenAll(c.Daemons.Select(static daemon => daemon.StopAsync()));
         Move([.. c.Daemons]);
         foreach (Daemon daemon in c.Daemons)
         {
@@ -89,12 +89,6 @@ public sealed class Moved_managers
         said.IndexOf(Hint, StringComparison.Ordinal) is >= 0 and int hint
         && said.IndexOf("permanently lost", StringComparison.Ordinal) is int lost && lost > hint
         && said.IndexOf("--force-new-cluster", StringComparison.Ordinal) > lost;
-
-    private static async Task StopAsync(Daemon daemon)
-    {
-        daemon.Signal(Posix.Terminate);
-        Assert.Equal(0, await daemon.EndedAsync());
-    }
 
     // All of 127.0.0.0/8 is this machine.
     private static void Move(Daemon[] managers)

@@ -79,8 +79,7 @@ public sealed class Two_builds_in_one_cluster
 
     private static async Task AgainAsync(SkepCluster c, Daemon manager, string program)
     {
-        manager.Signal(Posix.Terminate);
-        Assert.Equal(0, await manager.EndedAsync());
+        await manager.StopAsync();
         manager.Program = program;
         await c.ReturnAsync(manager, 3);
     }

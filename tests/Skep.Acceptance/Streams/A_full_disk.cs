@@ -112,8 +112,7 @@ public sealed class A_full_disk
 
     private static async Task RestartAsync(SkepCluster cluster)
     {
-        cluster.Manager.Signal(Posix.Terminate);
-        Assert.Equal(0, await cluster.Manager.EndedAsync());
+        await cluster.Manager.StopAsync();
         cluster.Manager.Start();
         await Wait.Until("the broker serves", async () => (await Brokers.CtlAsync(cluster, null, "ls")).Exit == 0, cluster.LogsAsync);
     }

@@ -154,8 +154,7 @@ public sealed class A_stack_of_the_latest_release
 
     private static async Task RestartAsync(LanCluster c, LanNode node, string swarmd, string version)
     {
-        node.Daemon.Signal(Posix.Terminate);
-        Assert.Equal(0, await node.Daemon.EndedAsync());
+        await node.Daemon.StopAsync();
         node.Daemon.Program = swarmd;
         node.Daemon.Start();
         c.Skep.Ask(node.Daemon);

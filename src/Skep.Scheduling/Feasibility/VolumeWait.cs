@@ -46,9 +46,10 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
             : "";
         if (task.Volumes.Held.FirstOrDefault(other => other.NodeId != held.NodeId) is { } apart)
         {
-            return new(
-                $"{where}, but volume {apart.Volume} is on node {NameOf(apart, stateOf)}",
-                $"Bring them together: swarmctl volume move {apart.Volume} {name}");
+            string other = NameOf(apart, stateOf), move = $"swarmctl volume move {apart.Volume} {name}";
+            string advice = isVolume ? $"Bring them together: {move}"
+                : $"If the current directory is on {other}: {BindAdvice.MoveTo(held.BoundBy!, apart.NodeId)}. If it is on {name}: {move}";
+            return new($"{where}, but volume {apart.Volume} is on node {other}", advice);
         }
         if (stateOf(held.NodeId) is not { } node)
         {

@@ -1,5 +1,6 @@
 using Docker.Swarmkit.V1;
 using Skep.Api;
+using Skep.Manager.Orchestration;
 using Skep.Manager.Registries;
 using Skep.Scheduling;
 using Skep.Specs;
@@ -26,16 +27,15 @@ internal sealed class SuccessorImages(ClusterStore store, PullImage pull)
         string key = StoredDeployments.SpecKeyOf(deployment, (int)takeover.SuccessorStep) + takeover.Volume;
         if (!_pulls.TryGetValue(key, out (string Stack, Task<string?> Failure) started))
         {
-            started = (deployment.Stack, Start(deployment, takeover, ct));
+            started = (deployment.Stack, PullAsync(deployment, takeover, ct));
             _pulls[key] = started;
         }
         if (!started.Failure.IsCompleted)
         {
             return new("pulling the image");
         }
-        string successor = deployment.Steps[(int)takeover.SuccessorStep].Service;
         return started.Failure.GetAwaiter().GetResult() is { } failure
-            ? new(failure) { Failure = $"not stopped, because the image of {successor} is not available: {failure}" }
+            ? new(failure) { Failure = $"not stopped, because {failure}" }
             : new("") { IsReady = true };
     }
 
@@ -48,7 +48,7 @@ internal sealed class SuccessorImages(ClusterStore store, PullImage pull)
         }
     }
 
-    private Task<string?> Start(StoredDeployment deployment, StoredTakeover takeover, CancellationToken ct)
+    private async Task<string?> PullAsync(StoredDeployment deployment, StoredTakeover takeover, CancellationToken ct)
     {
         (Node? node, ContainerSpec? container) = store.Read(view =>
         {
@@ -60,9 +60,16 @@ internal sealed class SuccessorImages(ClusterStore store, PullImage pull)
         });
         if (node is null || container is null || !node.Supports(Feature.ImagePulls))
         {
-            return Task.FromResult<string?>(null);
+            return null;
         }
         var request = new PullImageRequest { Image = container.Image, RegistryAuth = container.PullOptions?.RegistryAuth ?? "" };
-        return pull(node, request, deployment.Timeout.ToTimeSpan(), ct);
+        if (await pull(node, request, deployment.Timeout.ToTimeSpan(), ct) is not { } failure)
+        {
+            return null;
+        }
+        Node? current = store.Read(view => view.Get<Node>(node.Id));
+        return TaskFacts.IsUnreachable(current)
+            ? $"node {NodeNames.Of(node)}, which has its data, is {VolumeWait.StateOf(current)}. Start that node, and deploy again"
+            : $"the image of {deployment.Steps[(int)takeover.SuccessorStep].Service} is not available: {failure}";
     }
 }

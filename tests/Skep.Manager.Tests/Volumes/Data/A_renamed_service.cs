@@ -51,6 +51,17 @@ public sealed class A_renamed_service : CheckedCluster
     }
 
     [Fact]
+    public void Names_the_node_if_the_pull_fails_because_it_is_down()
+    {
+        Cluster.Set("n1", NodeStatus.Types.State.Down);
+
+        Deployment failed = Deploy(Database("postgres", "missing"), prune: true);
+
+        Assert.Equal(
+            "shop_db: not stopped, because node n1, which has its data, is down. Start that node, and deploy again", failed.Message);
+    }
+
+    [Fact]
     public void That_crashes_is_undone_by_the_earlier_file()
     {
         Assert.Equal(Deployment.Types.State.Failed, Deploy(Database("postgres", "crash"), prune: true).State);

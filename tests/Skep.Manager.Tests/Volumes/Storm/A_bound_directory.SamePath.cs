@@ -318,6 +318,20 @@ public sealed partial class A_bound_directory
         Assert.Equal(target, NodeOfTask("indexer"));
     });
 
+    [Fact]
+    public Task The_choice_of_a_node_without_its_volume_offers_the_way_back() => RunAsync(() =>
+    {
+        Deploy([BindOn("n2", "uploads").With(static spec =>
+            spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Volume, Source = Data, Target = StormStack.DataPath }))]);
+
+        Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n3");
+        Run(10);
+
+        Assert.Matches("If the current directory is on n2: .*bind-node=n2. If it is on n3: swarmctl volume move", AdviceFor("uploads"));
+        Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n2");
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
     private void SwitchOff(string node)
     {
         Agents[node].Disconnect();

@@ -46,6 +46,9 @@ public static class HostBinds
 
     /// <summary>Whether the spec asks for a path to be created if it is missing at the first start.</summary>
     public static bool MayCreate(ServiceSpec spec, string path) =>
-        SkepLabels.Requested(spec).CreatedPaths.Contains(path)
-        || spec.Task.Container.Mounts.Any(mount => mount.BindOptions?.Createmountpoint == true && mount.Source.TrimEnd('/') == path);
+        SkepLabels.Requested(spec).CreatedPaths.Contains(path) || IsCreatedByEngine(spec.Task, path);
+
+    /// <summary>Whether a mount asks the engine to create a path whenever it is missing.</summary>
+    public static bool IsCreatedByEngine(TaskSpec spec, string path) =>
+        spec.Container.Mounts.Any(mount => mount.BindOptions?.Createmountpoint == true && mount.Source.TrimEnd('/') == path);
 }

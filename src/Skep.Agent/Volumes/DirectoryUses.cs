@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Skep.Linux;
 using Skep.Specs;
 using Skep.V1;
+using Kind = Skep.V1.BindSource.Types.Kind;
 
 namespace Skep.Agent.Volumes;
 
@@ -41,7 +42,7 @@ internal sealed class DirectoryUses
 
     /// <summary>What was found at a path, with what its last use adds to that.</summary>
     public BindSource Describe(BindSource found) => _uses.TryGetValue(found.Path, out BindSource? use)
-        ? new(found) { UsedAt = use.UsedAt, MissingMountPoint = HasLostMount(found, use) ? use.MountPoint : "" }
+        ? new(found) { UsedAt = use.UsedAt, FormerMountPoint = HasWrongMount(found, use) ? use.MountPoint : "" }
         : found;
 
     /// <summary>Completes when the use is on disk. A full disk does not keep the task from starting.</summary>
@@ -51,14 +52,14 @@ internal sealed class DirectoryUses
         return WriteAsync(paths.ConvertAll(path => new BindSource { Path = path, UsedAt = now, MountPoint = MountPointOf(path) }));
     }
 
-    /// <summary>Adds the uses of the directories that are on another mount than before, unless theirs is missing.</summary>
+    /// <summary>Adds the uses of the directories that are on another mount than before, unless that is the wrong one.</summary>
     /// <param name="described">The directories with which a task is about to start.</param>
     public Task AddMountsAsync(IEnumerable<BindSource> described)
     {
         var now = _time.GetUtcNow().ToTimestamp();
         IEnumerable<BindSource> changed =
             from source in described
-            where source is { MountPoint.Length: > 0, MissingMountPoint: "" } && source.MountPoint != MountPointOf(source.Path)
+            where source is { MountPoint.Length: > 0, FormerMountPoint: "" } && source.MountPoint != MountPointOf(source.Path)
             select new BindSource { Path = source.Path, UsedAt = now, MountPoint = source.MountPoint };
         return WriteAsync([.. changed]);
     }
@@ -66,13 +67,20 @@ internal sealed class DirectoryUses
     /// <summary>Adds the uses of the directories that have none recorded.</summary>
     public Task AddMissedAsync(IEnumerable<BindSource> uses) => WriteAsync([.. uses.Where(use => LastUseOf(use.Path) is null)]);
 
-    // The path then leads to the file system above the mount point, which may have an old copy. If the directory there has changed since
-    // the last use, a person has put the data there, or has agreed to continue without it.
-    private static bool HasLostMount(BindSource found, BindSource use)
+    // Without its mount, the path leads to the file system beneath, which may have an old copy. A mount that returns hides what was written
+    // there. If the directory has changed since the last use, a person has put the data there, or has agreed to continue without it.
+    private static bool HasWrongMount(BindSource found, BindSource use)
     {
-        bool isOnParentMount = found.MountPoint.Length > 0 && use.MountPoint.Length > found.MountPoint.Length
-            && HostBinds.IsWithin(use.MountPoint, found.MountPoint.TrimEnd('/'));
-        return isOnParentMount && (found.ChangedAt is null || found.ChangedAt < use.UsedAt);
+        if (found.MountPoint.Length == 0 || use.MountPoint.Length == 0 || found.MountPoint == use.MountPoint)
+        {
+            return false;
+        }
+
+        // A path gets to an unrelated mount only through a link that a person has made.
+        (string now, string before) = (found.MountPoint.TrimEnd('/'), use.MountPoint.TrimEnd('/'));
+        bool areNested = HostBinds.IsWithin(before, now) || HostBinds.IsWithin(now, before);
+        bool isOlder = found.Kind == Kind.Missing || (found.Kind == Kind.Directory && found.ChangedAt < use.UsedAt);
+        return areNested && isOlder;
     }
 
     private string MountPointOf(string path) => _uses.GetValueOrDefault(path)?.MountPoint ?? "";

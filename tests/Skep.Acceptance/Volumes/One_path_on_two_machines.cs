@@ -39,32 +39,6 @@ public sealed class One_path_on_two_machines : IAsyncDisposable
         Assert.Equal("photos\n", await c.Skep.OkAsync("exec", "photos.1", "cat", "/data/log"));
     }
 
-    [Fact]
-    public async Task A_new_service_waits_for_a_disk_that_is_not_mounted_although_an_old_copy_lies_beneath()
-    {
-        await using LanCluster c = await LanCluster.StartAsync(2);
-        await c[2].Machine.RunAsync($"mkdir -p {Source} && echo old >{Source}/log");
-        await Task.WhenAll(c.Nodes.Select(SeparateAsync));
-        await c.Skep.ReadyAsync(2);
-        await CreateAsync(c, "uploads", c[2].Only);
-        await c.UntilPrintsAsync("^uploads\n$", "exec", "uploads.1", "cat", "/data/log");
-        await c.RemoveAsync("uploads");
-
-        await c[2].Machine.RunAsync($"umount --lazy {_parent}/own");
-        await CreateAsync(c, "again", "--label", $"skep.bind-node={c[2].Id}");
-        await c.UntilPrintsAsync($"{_parent}/own is not mounted on node-2", "cluster", "status");
-
-        await c[2].Machine.RunAsync($"mount --bind {_parent}/{c[2].Name} {_parent}/own");
-        await c.UntilPrintsAsync("^uploads\nagain\n$", "exec", "again.1", "cat", "/data/log");
-
-        await c[2].Machine.RunAsync($"umount --lazy {_parent}/own");
-        await c.Skep.OkAsync("service", "update", "again", "--force");
-        await c.UntilPrintsAsync("is not mounted on node-2.* with touch", "service", "why", "again");
-
-        await c[2].Machine.RunAsync($"touch {Source}");
-        await c.UntilPrintsAsync("^old\nagain\n$", "exec", "again.1", "cat", "/data/log");
-    }
-
     private async Task SeparateAsync(LanNode node)
     {
         string own = $"{_parent}/{node.Name}";

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Skep.Agent.Volumes;
 using Skep.V1;
+using Kind = Skep.V1.BindSource.Types.Kind;
 
 namespace Skep.Agent.Tests.Volumes;
 
@@ -66,26 +67,27 @@ public sealed class DirectoryUsesTests : IDisposable
     [InlineData("/srv/disk", "/", "/srv/disk")]
     [InlineData("/srv/disk", "/srv", "/srv/disk")]
     [InlineData("/srv/disk", "/srv/disk", "")]
-    [InlineData("/srv", "/srv/disk", "")] // a new disk
+    [InlineData("/srv", "/srv/disk", "/srv")] // it hides the directory
     [InlineData("/srv/disk", "/mnt", "")] // a link to the disk's new place
     [InlineData("/srv/disk", "", "")] // the path could not be inspected
-    public async Task A_mount_is_missing_if_the_path_leads_to_one_above_it(string used, string now, string missing)
+    public async Task A_mount_is_wrong_if_it_is_above_or_below_that_of_the_last_use(string used, string now, string former)
     {
         await Open().AddMountsAsync([new() { Path = "/srv/disk/a", MountPoint = used }]);
         await Open().AddAsync(["/srv/disk/a"]);
 
-        Assert.Equal(missing, Open().Describe(new() { Path = "/srv/disk/a", MountPoint = now }).MissingMountPoint);
+        Assert.Equal(former, Open().Describe(new() { Path = "/srv/disk/a", Kind = Kind.Missing, MountPoint = now }).FormerMountPoint);
     }
 
     [Theory]
     [InlineData(-1, "/srv")]
     [InlineData(1, "")]
-    public async Task A_directory_that_has_changed_since_its_last_use_replaces_the_mount(int minutesAfterUse, string missing)
+    public async Task A_directory_that_has_changed_since_its_last_use_replaces_the_mount(int minutesAfterUse, string former)
     {
         await Open().AddMountsAsync([new() { Path = "/srv/a", MountPoint = "/srv" }]);
         var changedAt = _time.GetUtcNow().AddMinutes(minutesAfterUse).ToTimestamp();
+        var found = new BindSource { Path = "/srv/a", Kind = Kind.Directory, MountPoint = "/", ChangedAt = changedAt };
 
-        Assert.Equal(missing, Open().Describe(new() { Path = "/srv/a", MountPoint = "/", ChangedAt = changedAt }).MissingMountPoint);
+        Assert.Equal(former, Open().Describe(found).FormerMountPoint);
     }
 
     [Fact]
@@ -93,11 +95,11 @@ public sealed class DirectoryUsesTests : IDisposable
     {
         DirectoryUses uses = Open();
         await uses.AddMountsAsync([new() { Path = "/srv/a", MountPoint = "/srv" }]);
-        var found = new BindSource { Path = "/srv/a", MountPoint = "/" };
+        var found = new BindSource { Path = "/srv/a", Kind = Kind.Missing, MountPoint = "/" };
 
         await uses.AddMountsAsync([uses.Describe(found)]);
 
-        Assert.Equal("/srv", uses.Describe(found).MissingMountPoint);
+        Assert.Equal("/srv", uses.Describe(found).FormerMountPoint);
     }
 
     [Fact]

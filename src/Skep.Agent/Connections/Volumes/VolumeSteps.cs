@@ -1,4 +1,6 @@
 using Skep.Agent.Executors;
+using Skep.Agent.Volumes;
+using Skep.Api;
 using Skep.Linux;
 using Skep.Specs;
 using Skep.Storage;
@@ -11,7 +13,12 @@ namespace Skep.Agent.Connections;
 
 /// <summary>Carries out the steps of one session, as <see cref="VolumeStep"/> defines them.</summary>
 internal sealed class VolumeSteps(
-    VolumeSessionRequest session, IVolumeDirectories? volumes, DumpCommands commands, string cacheDirectory, TimeProvider time)
+    VolumeSessionRequest session,
+    IVolumeDirectories? volumes,
+    VolumeReports? reports,
+    DumpCommands commands,
+    string cacheDirectory,
+    TimeProvider time)
 {
     private readonly DirectorySteps? _directory = session.Directory.Length > 0 ? new(session.Directory) : null;
     private TreeSender? _sender;
@@ -99,6 +106,8 @@ internal sealed class VolumeSteps(
         VolumeDirectory volume = await ExistingAsync(ct);
         if (_staged is null)
         {
+            await CheckMountAsync(ct);
+
             // The volume grows meanwhile.
             long size = (long)(await MeasureAsync(ct)).SizeBytes;
             await BlockingWork.RunAsync(volume.DeleteStaging);
@@ -112,6 +121,22 @@ internal sealed class VolumeSteps(
         Task<long> copied = null!;
         await Staged.WriteWithoutSyncAsync(token => copied = LocalTreeCopy.RunAsync(_sender!, Staged.StagedTree, token), time, ct);
         return new() { SizeBytes = (ulong)await copied };
+    }
+
+    // Backups of an old copy would displace the good ones.
+    private async Task CheckMountAsync(CancellationToken ct)
+    {
+        if (_directory is null || reports is null || volumes is null)
+        {
+            return;
+        }
+        BindSource found = (await reports.InspectPathsAsync([_directory.Path], ct))[0];
+        if (found.FormerMountPoint.Length > 0)
+        {
+            throw new IOException(
+                $"the directory {UserText.Short(found.Path)} was last used on the file system at {UserText.Short(found.FormerMountPoint)}, "
+                + $"but is now on the one at {UserText.Short(found.MountPoint)}; restore the mounts, or accept that directory with touch");
+        }
     }
 
     private async Task<VolumeDirectory> ClaimAsync(string name, CancellationToken ct)

@@ -150,10 +150,9 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
             from other in inspected
             where other.Node.Id != chosen.Node.Id
             from source in other.Sources
-            where source.LacksMount() && PathsToSearch.Contains(source.Path) && !PathsWithData(chosen).Contains(source.Path)
+            where source.HasWrongMount() && PathsToSearch.Contains(source.Path) && !PathsWithData(chosen).Contains(source.Path)
             select Wait(
-                $"{source.DescribeMissingMount(other.Node)}. Mount it. To start on {NodeNames.Of(chosen.Node)} without its files",
-                chosen.Node.Id);
+                $"{source.DescribeWrongMount(other.Node)}. To start on {NodeNames.Of(chosen.Node)} without its files", chosen.Node.Id);
         return waits.FirstOrDefault();
     }
 

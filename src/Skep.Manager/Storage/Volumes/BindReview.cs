@@ -45,6 +45,14 @@ internal sealed class BindReview
         return local.Count == 0 ? null : new(task, service, node, local, report.IsStarting);
     }
 
+    /// <summary>The service whose missing directory the report shows on a network file system, which is not reviewed; or null.</summary>
+    public static Service? FindRemounted(IStoreView view, Node node, VolumeReport report) =>
+        view.Get<Service>(view.Get<SwarmTask>(report.TaskId)?.ServiceId ?? "") is { } service && HostBinds.NodeOf(service.Spec) == node.Id
+        && report.BindSources.Any(source =>
+            source is { Kind: Kind.Other, MountPoint.Length: > 0 } && source.Path == ServiceData.Of(view, service).MissingPath)
+            ? service
+            : null;
+
     /// <summary>The nodes that may have the data instead of this one, and the paths to look at; none if the choice is clear.</summary>
     public (List<Node> Nodes, List<string> Paths) PlanSearch(IStoreView view)
     {
@@ -64,9 +72,13 @@ internal sealed class BindReview
         if (PinnedNodeId is null && !ServiceData.MayPin(tx, _service, SkepLabels.BindNode))
         {
             NoteUnpinned(tx);
-            instructions.WaitReason = WhyWaitForMount() ?? "";
+            instructions.WaitReason = WhyWaitForMount(_local.Where(source => !IsRejectedByEngine(source))) ?? "";
             return instructions.WaitReason.Length > 0;
         }
+
+        // Whoever starts over because a directory is missing has given up its mount too.
+        bool givesUpMounts = StartsOver && ServiceData.Of(tx, _service).MissingPath.Length > 0;
+        string? wrongMount = givesUpMounts ? null : WhyWaitForMount(_local);
         string? nodeId = PinnedNodeId;
         if (nodeId is null)
         {
@@ -83,9 +95,9 @@ internal sealed class BindReview
             }
 
             // It may be a network file system, which pins nothing once it is mounted.
-            if (nodeId == _node.Id && DirectoriesKnownOn(tx, nodeId).Count == 0 && WhyWaitForMount() is { } unmounted)
+            if (wrongMount is not null && nodeId == _node.Id && DirectoriesKnownOn(tx, nodeId).Count == 0)
             {
-                instructions.WaitReason = unmounted;
+                instructions.WaitReason = wrongMount;
                 return true;
             }
             Pin(tx, nodeId);
@@ -119,8 +131,8 @@ internal sealed class BindReview
         Dictionary<string, ulong> known = own.Count > 0 ? own : DirectoriesKnownOn(tx, nodeId);
 
         // For data that is missing, the check below has the advice.
-        string? lacksMount = _local.Exists(source => IsMissing(source, known)) ? null : WhyWaitForMount();
-        if ((outdated ?? lacksMount ?? WhyNotCreated(AddedPaths(tx), search)) is { } reason)
+        wrongMount = _local.Exists(source => IsMissing(source, known)) ? null : wrongMount;
+        if ((outdated ?? wrongMount ?? WhyNotCreated(AddedPaths(tx), search)) is { } reason)
         {
             instructions.WaitReason = reason;
             return true;
@@ -135,6 +147,12 @@ internal sealed class BindReview
             found.RivalNodeIds.Clear();
             Check(found, instructions);
         });
+        if (givesUpMounts)
+        {
+            // Otherwise the task would wait for them at its next check.
+            IEnumerable<BindSource> givenUp = _local.Where(static source => source.Kind == Kind.Directory && source.HasWrongMount());
+            instructions.CreatePaths.Add(givenUp.Select(static source => source.Path));
+        }
         return false;
     }
 
@@ -194,10 +212,18 @@ internal sealed class BindReview
             + $"To move the service instead: {move}";
     }
 
-    private string? WhyWaitForMount() => !IsRunning && !StartsOver && _local.Find(static source => source.LacksMount()) is { } source
-        ? $"waiting, because {source.DescribeMissingMount(_node)}. Mount it, and the task continues. To continue without it, "
-            + (source.Kind == Kind.Missing ? "create the directory" : "update the directory's time with touch")
-        : null;
+    private string? WhyWaitForMount(IEnumerable<BindSource> sources)
+    {
+        if (IsRunning || sources.FirstOrDefault(static source => source.HasWrongMount()) is not { } wrong)
+        {
+            return null;
+        }
+        string confirm = wrong.Kind == Kind.Missing ? "create the directory" : "update the directory's time with touch";
+        return $"waiting, because {wrong.DescribeWrongMount(_node)}, and the task continues. To continue without its files, {confirm}";
+    }
+
+    // The task of a service that is not pinned then goes to another node.
+    private bool IsRejectedByEngine(BindSource source) => source.Kind == Kind.Missing && !HostBinds.IsCreatedByEngine(_task.Spec, source.Path);
 
     private bool Fits(Node node) =>
         Feasibility.Fits(TaskRequirements.Of(_task), new NodeState(node), FeasibilityFilters.Constraints | FeasibilityFilters.Platform);
@@ -319,11 +345,6 @@ internal sealed class BindReview
             else if (path.Kind == Kind.Directory)
             {
                 found.Directories[path.Path] = path.Inode;
-                if (StartsOver && path.LacksMount())
-                {
-                    // Otherwise the task would wait for that mount at its next check.
-                    instructions.CreatePaths.Add(path.Path);
-                }
             }
             else if (HostBinds.MayCreate(_service.Spec, path.Path))
             {

@@ -10,10 +10,13 @@ internal static class BindSources
     public static bool HasVanishedAfter(this BindSource source, BindSource other) => source.Path == other.Path
         && source is { HasData: false, UsedAt: not null } && (other.UsedAt is null || other.UsedAt < source.UsedAt);
 
-    /// <summary>Whether the file system that had this directory at its last use is not mounted.</summary>
-    public static bool LacksMount(this BindSource source) => source.MissingMountPoint.Length > 0;
+    /// <summary>Whether the directory that a task has last used is on a mount that is missing, or is hidden by another.</summary>
+    public static bool HasWrongMount(this BindSource source) => source.FormerMountPoint.Length > 0;
 
-    public static string DescribeMissingMount(this BindSource source, Node node) =>
-        $"{UserText.Short(source.MissingMountPoint)} is not mounted on {NodeNames.Of(node)}, where a task has used "
-        + $"{UserText.Short(source.Path)} on that file system";
+    /// <summary>The fault and its fix.</summary>
+    public static string DescribeWrongMount(this BindSource source, Node node) => source.FormerMountPoint.Length > source.MountPoint.Length
+        ? $"{UserText.Short(source.FormerMountPoint)} is not mounted on {NodeNames.Of(node)}, where a task has used "
+            + $"{UserText.Short(source.Path)} on that file system. Mount it"
+        : $"the file system at {UserText.Short(source.MountPoint)} on {NodeNames.Of(node)} hides the directory "
+            + $"{UserText.Short(source.Path)} that a task has last used. Unmount it, or copy those files to it";
 }

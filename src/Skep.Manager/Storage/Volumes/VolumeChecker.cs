@@ -59,6 +59,10 @@ internal sealed partial class VolumeChecker(
         {
             await store.UpdateAsync(tx => ImageVolumeAdoption.WriteSlot(tx, node, report, time.GetUtcNow().ToTimestamp()), ct);
         }
+        if (store.Read(view => BindReview.FindRemounted(view, node, report)) is { } remounted)
+        {
+            await store.UpdateAsync(tx => ServiceData.Change(tx, remounted, static found => found.MissingPath = ""), ct);
+        }
         var ofBinds = new VolumeInstructions();
         bool needsPerson = false;
         if (store.Read(view => BindReview.Of(view, node, report)) is { } binds)

@@ -1,4 +1,5 @@
 using Skep.Manager.Tests.Stacks;
+using Skep.Specs;
 using Skep.Specs.Labels;
 
 namespace Skep.Manager.Tests.Volumes;
@@ -27,8 +28,8 @@ public sealed partial class A_bound_directory
     });
 
     [Theory]
-    [InlineData(null, "To continue without it, create the directory")]
-    [InlineData(0L, "To continue without it, update the directory's time with touch")]
+    [InlineData(null, "To continue without its files, create the directory")]
+    [InlineData(0L, "To continue without its files, update the directory's time with touch")]
     public Task It_starts_without_the_disk_as_advised_and_does_not_wait_again(long? hidden, string advice) => RunAsync(() =>
     {
         _ = RemoveAndBootWithoutDisk(hidden);
@@ -42,6 +43,59 @@ public sealed partial class A_bound_directory
         RunUntilWritten(StormStack.FilesPath);
         Agents["n3"].Engine.KillAll();
         RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_disk_that_returns_does_not_silently_hide_what_was_written_without_it() => RunAsync(() =>
+    {
+        Action mount = RemoveAndBootWithoutDisk(hidden: 0);
+        Acknowledged[StormStack.FilesPath] = 0;
+        Agents["n3"].Engine.Touch(StormStack.Directory);
+        Deploy([BindOn("n3", "uploads")], prune: true);
+
+        Agents["n3"].Engine.KillAll();
+        mount();
+        Run(10);
+
+        Assert.Contains("the file system at /srv on n3 hides the directory /srv/files", AdviceFor("uploads"), StringComparison.Ordinal);
+        Disks.Data[("n3", StormStack.Directory)] = Acknowledged[StormStack.FilesPath];
+        Agents["n3"].Engine.Touch(StormStack.Directory);
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(SkepLabels.AnyNode)]
+    public Task A_network_file_system_that_is_mounted_late_pins_nothing(string? label) => RunAsync(() =>
+    {
+        Cluster.Drain("n1");
+        Cluster.Drain("n2");
+        Agents["n3"].Engine.IsNetworkMount = true;
+        Agents["n3"].Engine.Touch(StormStack.Directory);
+        Deploy([BindOn(label, "uploads")]);
+
+        Action mount = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden: 0);
+        Run(10);
+
+        Assert.Contains(NotMounted, AdviceFor("uploads"), StringComparison.Ordinal);
+        mount();
+        RunUntilWritten(StormStack.FilesPath);
+        Assert.Null(HostBinds.NodeOf(Cluster.Service(IdOf("uploads")).Spec));
+    });
+
+    [Fact]
+    public Task A_pinned_service_continues_when_its_missing_directory_returns_on_a_network_file_system() => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        Agents["n3"].Engine.IsNetworkMount = true;
+        Action mount = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory);
+        Run(10);
+        Assert.Single(Problems);
+
+        mount();
+
+        RunUntilWritten(StormStack.FilesPath);
+        Assert.Empty(Problems);
     });
 
     [Fact]

@@ -20,6 +20,9 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
 
     public SimulatedDisks Disks => disks;
 
+    /// <summary>Whether a network file system is mounted at <c>/srv</c>, instead of a disk.</summary>
+    public bool IsNetworkMount { get; set; }
+
     public TestThread Thread => thread;
 
     public TimeProvider Time => time;
@@ -61,6 +64,7 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
         {
             restoreFiles();
             _mountPoint = DiskMountPoint;
+            _untouched.Add(path);
         };
     }
 
@@ -75,7 +79,7 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
         ? new()
         {
             Path = path,
-            Kind = BindSource.Types.Kind.Directory,
+            Kind = IsNetworkMount && _mountPoint == DiskMountPoint ? BindSource.Types.Kind.Other : BindSource.Types.Kind.Directory,
             HasData = writes > 0,
             Inode = _mountPoint == DiskMountPoint ? 1UL : 2UL,
             ForeignWriter = ForeignWriter,

@@ -1,0 +1,50 @@
+using Skep.Acceptance.Networks;
+using Skep.Acceptance.Stacks;
+
+namespace Skep.Acceptance.Volumes;
+
+public sealed class A_disk_that_is_not_mounted
+{
+    private const string Compose = """
+        services:
+          uploads:
+            image: busybox
+            command: [sh, -c, "echo started >>/data/log; trap exit TERM; sleep 1000 & wait"]
+            volumes: ["${FILES}:/data"]
+            deploy: { update_config: { monitor: 1s } }
+        """;
+
+    [Fact]
+    public async Task Keeps_tasks_and_backups_from_the_old_copy_beneath_it()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        using var project = new Project(c, "shop", Compose);
+        string mountPoint = project.PathOf("mnt"), files = project.PathOf("mnt/files");
+        string mount = $"mount --bind {project.PathOf("disk")} {mountPoint}", unmount = $"umount --lazy {mountPoint}";
+        project.Write("mnt/files/log", "old\n");
+        project.Write("disk/files/log", "current\n");
+        project.Write(".env", $"FILES={files}");
+        project.Write("passphrase", "correct horse");
+        string backups = Directory.CreateDirectory(Path.Combine(c.Skep.Directory, "backups")).FullName;
+        await c.Skep.OkAsync("repository", "add", "offsite", backups, "--passphrase-file", project.PathOf("passphrase"));
+        await c[1].Machine.RunAsync(mount);
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+        _ = (await project.StackAsync(c[1], "rm", "shop")).Ok;
+
+        await c[1].Machine.RunAsync(unmount);
+        _ = (await project.StackAsync(c[1], "deploy", "--detach")).Ok;
+        await c.UntilPrintsAsync($"{mountPoint} is not mounted on node-1", "cluster", "status");
+        await c[1].Machine.RunAsync(mount);
+        await c.UntilPrintsAsync("^current\nstarted\nstarted\n$", "exec", "shop_uploads.1", "cat", "/data/log");
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+
+        await c[1].Machine.RunAsync(unmount);
+        await c.Skep.OkAsync("service", "update", "shop_uploads", "--force");
+        await c.UntilPrintsAsync("is not mounted on node-1.* with touch", "service", "why", "shop_uploads");
+        Said backup = await c.Skep.CtlAsync("stack", "backup", "shop", "--repository", "offsite");
+        Assert.Contains($"was last used on the file system at {mountPoint}", backup.Errors, StringComparison.Ordinal);
+
+        await c[1].Machine.RunAsync($"touch {files}");
+        await c.UntilPrintsAsync("^old\nstarted\n$", "exec", "shop_uploads.1", "cat", "/data/log");
+    }
+}

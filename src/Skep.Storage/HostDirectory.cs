@@ -45,14 +45,17 @@ public static class HostDirectory
             return new() { Path = path, Kind = Kind.Missing };
         }
         bool hasData = Directory.EnumerateFileSystemEntries(path).Any(static entry => Path.GetFileName(entry) != "lost+found");
+        InodeStatus status = directory.Status;
+        bool hasBirthTime = (status.Fields & InodeStatus.BirthTime) != 0;
         return new()
         {
             Path = path,
             Kind = Kind.Directory,
             HasData = hasData,
-            Inode = directory.Status.Number,
+            Inode = status.Number,
             ModifiedAt = LatestChange(path).ToTimestamp(),
-            ChangedAt = new() { Seconds = directory.Status.ChangedSeconds, Nanos = (int)directory.Status.ChangedNanos },
+            ChangedAt = new() { Seconds = status.ChangedSeconds, Nanos = (int)status.ChangedNanos },
+            CreatedAt = hasBirthTime ? new() { Seconds = status.BornSeconds, Nanos = (int)status.BornNanos } : null,
         };
     }
 

@@ -49,41 +49,50 @@ internal sealed class DirectoryUses
     public Task AddAsync(List<string> paths)
     {
         var now = _time.GetUtcNow().ToTimestamp();
-        return WriteAsync(paths.ConvertAll(path => new BindSource { Path = path, UsedAt = now, MountPoint = MountPointOf(path) }));
+        return WriteAsync(paths.ConvertAll(path => UseOf(_uses.GetValueOrDefault(path) ?? new() { Path = path }, now)));
     }
 
-    /// <summary>Adds the uses of the directories that are on another mount than before, unless that is the wrong one.</summary>
+    /// <summary>Adds the uses of the directories that are others than before, unless they are the wrong ones.</summary>
     /// <param name="described">The directories with which a task is about to start.</param>
     public Task AddMountsAsync(IEnumerable<BindSource> described)
     {
         var now = _time.GetUtcNow().ToTimestamp();
         IEnumerable<BindSource> changed =
             from source in described
-            where source is { MountPoint.Length: > 0, FormerMountPoint: "" } && source.MountPoint != MountPointOf(source.Path)
-            select new BindSource { Path = source.Path, UsedAt = now, MountPoint = source.MountPoint };
+            let last = _uses.GetValueOrDefault(source.Path)
+            where source is { MountPoint.Length: > 0, FormerMountPoint: "" }
+            where source.MountPoint != last?.MountPoint || !IsSameDirectory(source, last)
+            select UseOf(source, now);
         return WriteAsync([.. changed]);
     }
 
     /// <summary>Adds the uses of the directories that have none recorded.</summary>
     public Task AddMissedAsync(IEnumerable<BindSource> uses) => WriteAsync([.. uses.Where(use => LastUseOf(use.Path) is null)]);
 
+    private static BindSource UseOf(BindSource source, Timestamp now) =>
+        new() { Path = source.Path, UsedAt = now, MountPoint = source.MountPoint, Inode = source.Inode, CreatedAt = source.CreatedAt };
+
+    // Inode numbers repeat on other disks, and birth times within a tick of the kernel's clock.
+    private static bool IsSameDirectory(BindSource a, BindSource b) => a.Inode == b.Inode && Equals(a.CreatedAt, b.CreatedAt);
+
     // Without its mount, the path leads to the file system beneath, which may have an old copy. A mount that returns hides what was written
     // there. If the directory has changed since the last use, a person has put the data there, or has agreed to continue without it.
     private static bool HasWrongMount(BindSource found, BindSource use)
     {
-        if (found.MountPoint.Length == 0 || use.MountPoint.Length == 0 || found.MountPoint == use.MountPoint)
+        bool isOlder = found.Kind == Kind.Missing || (found.Kind == Kind.Directory && found.ChangedAt < use.UsedAt);
+        if (!isOlder || found.MountPoint.Length == 0 || use.MountPoint.Length == 0)
         {
             return false;
+        }
+        if (found.CreatedAt is not null && use.CreatedAt is not null)
+        {
+            return !IsSameDirectory(found, use);
         }
 
         // A path gets to an unrelated mount only through a link that a person has made.
         (string now, string before) = (found.MountPoint.TrimEnd('/'), use.MountPoint.TrimEnd('/'));
-        bool areNested = HostBinds.IsWithin(before, now) || HostBinds.IsWithin(now, before);
-        bool isOlder = found.Kind == Kind.Missing || (found.Kind == Kind.Directory && found.ChangedAt < use.UsedAt);
-        return areNested && isOlder;
+        return now != before && (HostBinds.IsWithin(before, now) || HostBinds.IsWithin(now, before));
     }
-
-    private string MountPointOf(string path) => _uses.GetValueOrDefault(path)?.MountPoint ?? "";
 
     private async Task WriteAsync(List<BindSource> uses)
     {

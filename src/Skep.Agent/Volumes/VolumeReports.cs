@@ -33,7 +33,8 @@ internal sealed class VolumeReports(
     private readonly HashSet<string> _unwritable = new(StringComparer.Ordinal);
 
     /// <summary>The paths that the leader checks. Global services have no slots, and use the directories of each node.</summary>
-    public static List<string> BindsOf(SwarmTask task) => task.Slot > 0 ? HostBinds.PathsOf(task.Spec) : [];
+    public static List<string> BindsOf(SwarmTask task) =>
+        task.Slot > 0 || task.JobIteration is not null ? HostBinds.PathsOf(task.Spec) : [];
 
     /// <summary>
     /// Reports all volumes for as long as a session lasts: at its start, after the engine's events, and periodically.

@@ -33,7 +33,8 @@ public static class BindAdvice
             : "";
         return new(
             $"the data of directory {UserText.Short(path)} is missing on node {UserText.Short(ObjectNames.Of(node))}",
-            $"Mount its disk or put the files back, and the task continues. {restore}{Leave(service.Spec)}");
+            "Mount its disk, and the task continues. To copy the files back, scale the service to 0 first, or it starts on a partial copy. "
+                + restore + Leave(service.Spec));
     }
 
     // Its constraint would contradict another value of the label.

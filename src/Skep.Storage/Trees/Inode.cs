@@ -25,7 +25,7 @@ internal sealed class Inode : IDisposable
     private Inode(int descriptor, byte[] path, int depth)
     {
         (Descriptor, Path, _depth) = (descriptor, path, depth);
-        if (FileCalls.Status(descriptor, [0], EmptyPath, InodeStatus.BasicFields, out InodeStatus status) < 0)
+        if (FileCalls.Status(descriptor, [0], EmptyPath, InodeStatus.BasicFields | InodeStatus.BirthTime, out InodeStatus status) < 0)
         {
             IOException failure = Failure("examine");
             Dispose();

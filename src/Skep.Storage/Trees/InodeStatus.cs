@@ -14,8 +14,9 @@ internal enum InodeType : uint
 [StructLayout(LayoutKind.Explicit, Size = 256)]
 internal readonly struct InodeStatus
 {
-    public const uint BasicFields = 0x7FF;
+    public const uint BasicFields = 0x7FF, BirthTime = 0x800;
 
+    [FieldOffset(0)] public readonly uint Fields;
     [FieldOffset(16)] public readonly uint Links;
     [FieldOffset(20)] public readonly uint User;
     [FieldOffset(24)] public readonly uint Group;
@@ -23,6 +24,8 @@ internal readonly struct InodeStatus
     [FieldOffset(32)] public readonly ulong Number;
     [FieldOffset(40)] public readonly long Size;
     [FieldOffset(48)] public readonly long Sectors;
+    [FieldOffset(80)] public readonly long BornSeconds;
+    [FieldOffset(88)] public readonly uint BornNanos;
     [FieldOffset(96)] public readonly long ChangedSeconds;
     [FieldOffset(104)] public readonly uint ChangedNanos;
     [FieldOffset(112)] public readonly long ModifiedSeconds;

@@ -15,13 +15,14 @@ public sealed class A_disk_that_is_not_mounted
         """;
 
     [Fact]
-    public async Task Keeps_tasks_and_backups_from_the_old_copy_beneath_it()
+    public async Task Keeps_tasks_jobs_and_backups_from_the_old_copy_beneath_it()
     {
         await using LanCluster c = await LanCluster.StartAsync(1);
         using var project = new Project(c, "shop", Compose);
         string mountPoint = project.PathOf("mnt"), files = project.PathOf("mnt/files");
         string mount = $"mount --bind {project.PathOf("disk")} {mountPoint}", unmount = $"umount --lazy {mountPoint}";
         project.Write("mnt/files/log", "old\n");
+        project.Write("earlier/files/log", "earlier\n");
         project.Write("disk/files/log", "current\n");
         project.Write(".env", $"FILES={files}");
         project.Write("passphrase", "correct horse");
@@ -42,7 +43,16 @@ public sealed class A_disk_that_is_not_mounted
         await c.Skep.OkAsync("service", "update", "shop_uploads", "--force");
         await c.UntilPrintsAsync("is not mounted on node-1.* with touch", "service", "why", "shop_uploads");
         Said backup = await c.Skep.CtlAsync("stack", "backup", "shop", "--repository", "offsite");
-        Assert.Contains($"was last used on the file system at {mountPoint}", backup.Errors, StringComparison.Ordinal);
+        Assert.Contains($"which was on the file system at {mountPoint}", backup.Errors, StringComparison.Ordinal);
+        await c.Skep.OkAsync(
+            "service", "create", "--name", "job", "--mode", "replicated-job", "--image", "busybox", "--command", "/bin/touch",
+            "--args", "/data/note", "--mount", $"type=bind,source={files},target=/data");
+        await c.UntilPrintsAsync("is not mounted on node-1", "service", "why", "job");
+        await c.RemoveAsync("job");
+
+        await c[1].Machine.RunAsync($"mount --bind {project.PathOf("earlier")} {mountPoint}");
+        await c.UntilPrintsAsync($"{files} on node-1 is an older directory", "service", "why", "shop_uploads");
+        await c[1].Machine.RunAsync(unmount);
 
         await c[1].Machine.RunAsync($"touch {files}");
         await c.UntilPrintsAsync("^old\nstarted\n$", "exec", "shop_uploads.1", "cat", "/data/log");

@@ -90,6 +90,20 @@ public sealed class DirectoryUsesTests : IDisposable
         Assert.Equal(former, Open().Describe(found).FormerMountPoint);
     }
 
+    [Theory]
+    [InlineData("/srv", 1, "/srv")] // an earlier disk
+    [InlineData("/srv", 2, "")]
+    [InlineData("/srv/a", 2, "")] // the same directory through a bind mount
+    public async Task The_birth_time_tells_the_directory_from_an_older_copy(string mountPoint, int createdAt, string former)
+    {
+        await Open().AddMountsAsync([new() { Path = "/srv/a", MountPoint = "/srv", CreatedAt = new() { Seconds = 2 } }]);
+        await Open().AddAsync(["/srv/a"]);
+        var found = new BindSource { Path = "/srv/a", Kind = Kind.Directory, MountPoint = mountPoint };
+        found.CreatedAt = found.ChangedAt = new() { Seconds = createdAt };
+
+        Assert.Equal(former, Open().Describe(found).FormerMountPoint);
+    }
+
     [Fact]
     public async Task A_start_that_no_manager_has_checked_does_not_replace_a_missing_mount()
     {

@@ -134,8 +134,8 @@ internal sealed class VolumeSteps(
         if (found.FormerMountPoint.Length > 0)
         {
             throw new IOException(
-                $"the directory {UserText.Short(found.Path)} was last used on the file system at {UserText.Short(found.FormerMountPoint)}, "
-                + $"but is now on the one at {UserText.Short(found.MountPoint)}; restore the mounts, or accept that directory with touch");
+                $"{UserText.Short(found.Path)} is not the directory that a task has last used, which was on the file system at "
+                + $"{UserText.Short(found.FormerMountPoint)}; restore that mount, or accept the present directory with touch");
         }
     }
 

@@ -39,6 +39,10 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
     {
         BindDecision decision = MakeByFoundFiles(search);
         List<BindHolder> inspected = [new(here, local), .. search.Found];
+        if (decision.Rivals is not null && WrongMountsOf(inspected).FirstOrDefault() is (Node lacking, BindSource wrong))
+        {
+            return decision with { WaitReason = $"{decision.WaitReason}. But {wrong.DescribeWrongMount(lacking)} first" };
+        }
         IEnumerable<BindHolder> known = inspected.Concat(_candidates.Select(static sharer => new BindHolder(sharer.Node, Sources: [])));
         if (known.FirstOrDefault(holder => holder.Node.Id == decision.NodeId) is not { } chosen)
         {
@@ -147,14 +151,17 @@ internal sealed class BindChoice(ServiceSpec spec, Node here, List<BindSource> l
     private BindDecision? WaitForMount(BindHolder chosen, List<BindHolder> inspected)
     {
         IEnumerable<BindDecision> waits =
-            from other in inspected
-            where other.Node.Id != chosen.Node.Id
-            from source in other.Sources
-            where source.HasWrongMount() && PathsToSearch.Contains(source.Path) && !PathsWithData(chosen).Contains(source.Path)
-            select Wait(
-                $"{source.DescribeWrongMount(other.Node)}. To start on {NodeNames.Of(chosen.Node)} without its files", chosen.Node.Id);
+            from wrong in WrongMountsOf(inspected)
+            where wrong.Node.Id != chosen.Node.Id && !PathsWithData(chosen).Contains(wrong.Source.Path)
+            select Wait($"{wrong.Source.DescribeWrongMount(wrong.Node)}. To start empty on {NodeNames.Of(chosen.Node)}", chosen.Node.Id);
         return waits.FirstOrDefault();
     }
+
+    private IEnumerable<(Node Node, BindSource Source)> WrongMountsOf(List<BindHolder> inspected) =>
+        from holder in inspected
+        from source in holder.Sources
+        where source.HasWrongMount() && PathsToSearch.Contains(source.Path)
+        select (holder.Node, source);
 
     private BindDecision Adopt(BindHolder holder)
     {

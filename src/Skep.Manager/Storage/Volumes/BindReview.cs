@@ -69,7 +69,8 @@ internal sealed class BindReview
     /// <returns>Whether the task waits for a person.</returns>
     public bool Write(WriteTransaction tx, BindSearch search, VolumeInstructions instructions)
     {
-        if (PinnedNodeId is null && !ServiceData.MayPin(tx, _service, SkepLabels.BindNode))
+        // A job has no data of its own, but what it writes to the wrong directory would end the wait of a service there.
+        if (_service.Spec.IsJob() || (PinnedNodeId is null && !ServiceData.MayPin(tx, _service, SkepLabels.BindNode)))
         {
             NoteUnpinned(tx);
             instructions.WaitReason = WhyWaitForMount(_local.Where(source => !IsRejectedByEngine(source))) ?? "";
@@ -218,8 +219,10 @@ internal sealed class BindReview
         {
             return null;
         }
-        string confirm = wrong.Kind == Kind.Missing ? "create the directory" : "update the directory's time with touch";
-        return $"waiting, because {wrong.DescribeWrongMount(_node)}, and the task continues. To continue without its files, {confirm}";
+        string accept = wrong.Kind == Kind.Missing
+            ? "To start with an empty directory instead, create it"
+            : "To start with what is at that path now instead, update the directory's time with touch";
+        return $"waiting, because {wrong.DescribeWrongMount(_node)}, and the task continues. {accept}";
     }
 
     // The task of a service that is not pinned then goes to another node.

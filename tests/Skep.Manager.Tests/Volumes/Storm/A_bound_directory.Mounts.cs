@@ -28,8 +28,8 @@ public sealed partial class A_bound_directory
     });
 
     [Theory]
-    [InlineData(null, "To continue without its files, create the directory")]
-    [InlineData(0L, "To continue without its files, update the directory's time with touch")]
+    [InlineData(null, "To start with an empty directory instead, create it")]
+    [InlineData(0L, "To start with what is at that path now instead, update the directory's time with touch")]
     public Task It_starts_without_the_disk_as_advised_and_does_not_wait_again(long? hidden, string advice) => RunAsync(() =>
     {
         _ = RemoveAndBootWithoutDisk(hidden);
@@ -99,6 +99,21 @@ public sealed partial class A_bound_directory
     });
 
     [Fact]
+    public Task The_choice_between_two_old_copies_names_the_missing_mount() => RunAsync(() =>
+    {
+        Deploy([BindOn("n2", "uploads")]);
+        MoveByHand("n3");
+        Deploy([Shop.Service("gateway")], prune: true);
+        Run(3);
+        _ = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden: 1);
+
+        StartDeployment([BindOn(node: null, "uploads")], prune: true);
+        Run(10);
+
+        Assert.Matches($"several nodes have data .*But {NotMounted}. Mount it first", AdviceFor("uploads"));
+    });
+
+    [Fact]
     public Task It_starts_on_another_node_as_advised() => RunAsync(() =>
     {
         _ = RemoveAndBootWithoutDisk(hidden: null);
@@ -106,7 +121,7 @@ public sealed partial class A_bound_directory
         Cluster.Drain("n3");
         StartDeployment([BindOn(node: null, "uploads")], prune: true);
         Run(10);
-        Assert.Matches($"{NotMounted}. Mount it. To start on n1 without its files: .*bind-node=n1", AdviceFor("uploads"));
+        Assert.Matches($"{NotMounted}. Mount it. To start empty on n1: .*bind-node=n1", AdviceFor("uploads"));
 
         Acknowledged[StormStack.FilesPath] = 0;
         Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = "n1");

@@ -52,7 +52,7 @@ internal sealed class DirectoryUses
         return WriteAsync(paths.ConvertAll(path => UseOf(_uses.GetValueOrDefault(path) ?? new() { Path = path }, now)));
     }
 
-    /// <summary>Adds the uses of the directories that are others than before, unless they are the wrong ones.</summary>
+    /// <summary>Adds the uses of the directories that differ from the last ones at their paths, unless they are the wrong ones.</summary>
     /// <param name="described">The directories with which a task is about to start.</param>
     public Task AddMountsAsync(IEnumerable<BindSource> described)
     {

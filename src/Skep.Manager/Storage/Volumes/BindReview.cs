@@ -79,7 +79,6 @@ internal sealed class BindReview
 
         // Whoever starts over because a directory is missing has given up its mount too.
         bool givesUpMounts = StartsOver && ServiceData.Of(tx, _service).MissingPath.Length > 0;
-        string? wrongMount = givesUpMounts ? null : WhyWaitForMount(_local);
         string? nodeId = PinnedNodeId;
         if (nodeId is null)
         {
@@ -96,6 +95,7 @@ internal sealed class BindReview
             }
 
             // It may be a network file system, which pins nothing once it is mounted.
+            string? wrongMount = givesUpMounts ? null : WhyWaitForMount(_local);
             if (wrongMount is not null && nodeId == _node.Id && DirectoriesKnownOn(tx, nodeId).Count == 0)
             {
                 instructions.WaitReason = wrongMount;
@@ -125,14 +125,27 @@ internal sealed class BindReview
             instructions.WaitReason = "waiting for its replacement, because its directory is on another node";
             return false;
         }
-        string? outdated = IsFirstAfterRestore(tx) ? new RestoredBinds(tx, _service, _node, _local).WhyWait(search) : null;
+        return WriteOnOwnNode(tx, search, givesUpMounts, instructions);
+    }
 
+    private static IEnumerable<StoredServiceData> DataOfServicesOn(IStoreView view, string nodeId) =>
+        view.List<Service>().Where(service => HostBinds.NodeOf(service.Spec) == nodeId).Select(service => ServiceData.Of(view, service));
+
+    private static Node RemovedNode(string id) => new() { Id = id, Description = new() { Hostname = "a removed node" } };
+
+    // An application may empty its directory. An empty one that is also another one is a mount point without its disk.
+    private static bool IsMissing(BindSource source, IDictionary<string, ulong> known) =>
+        known.TryGetValue(source.Path, out ulong inode) && !source.HasData && (source.Kind == Kind.Missing || source.Inode != inode);
+
+    private bool WriteOnOwnNode(WriteTransaction tx, BindSearch search, bool givesUpMounts, VolumeInstructions instructions)
+    {
         // A service whose spec names the node from the start has not been through Pin.
         Dictionary<string, ulong> own = new(ServiceData.Of(tx, _service).Directories);
-        Dictionary<string, ulong> known = own.Count > 0 ? own : DirectoriesKnownOn(tx, nodeId);
+        Dictionary<string, ulong> known = own.Count > 0 ? own : DirectoriesKnownOn(tx, _node.Id);
 
-        // For data that is missing, the check below has the advice.
-        wrongMount = _local.Exists(source => IsMissing(source, known)) ? null : wrongMount;
+        // For data that is missing, Check has the advice.
+        string? wrongMount = givesUpMounts || _local.Exists(source => IsMissing(source, known)) ? null : WhyWaitForMount(_local);
+        string? outdated = IsFirstAfterRestore(tx) ? new RestoredBinds(tx, _service, _node, _local).WhyWait(search) : null;
         if ((outdated ?? wrongMount ?? WhyNotCreated(AddedPaths(tx), search)) is { } reason)
         {
             instructions.WaitReason = reason;
@@ -156,15 +169,6 @@ internal sealed class BindReview
         }
         return false;
     }
-
-    private static IEnumerable<StoredServiceData> DataOfServicesOn(IStoreView view, string nodeId) =>
-        view.List<Service>().Where(service => HostBinds.NodeOf(service.Spec) == nodeId).Select(service => ServiceData.Of(view, service));
-
-    private static Node RemovedNode(string id) => new() { Id = id, Description = new() { Hostname = "a removed node" } };
-
-    // An application may empty its directory. An empty one that is also another one is a mount point without its disk.
-    private static bool IsMissing(BindSource source, IDictionary<string, ulong> known) =>
-        known.TryGetValue(source.Path, out ulong inode) && !source.HasData && (source.Kind == Kind.Missing || source.Inode != inode);
 
     // A directory that has changed since then had a task that ran through the restore, or a person has chosen it.
     private bool IsFirstAfterRestore(IStoreView view) => PinnedNodeId == _node.Id && !IsRunning
@@ -226,7 +230,8 @@ internal sealed class BindReview
     }
 
     // The task of a service that is not pinned then goes to another node.
-    private bool IsRejectedByEngine(BindSource source) => source.Kind == Kind.Missing && !HostBinds.IsCreatedByEngine(_task.Spec, source.Path);
+    private bool IsRejectedByEngine(BindSource source) =>
+        source.Kind == Kind.Missing && !HostBinds.IsCreatedByEngine(_task.Spec, source.Path);
 
     private bool Fits(Node node) =>
         Feasibility.Fits(TaskRequirements.Of(_task), new NodeState(node), FeasibilityFilters.Constraints | FeasibilityFilters.Platform);

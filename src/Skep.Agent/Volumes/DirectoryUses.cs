@@ -19,6 +19,7 @@ internal sealed class DirectoryUses
 {
     public const int MaxPaths = 2_000;
 
+    private const int MaxNestedPaths = 16;
     private const string FileName = "directories";
 
     private readonly ConcurrentDictionary<string, BindSource> _uses = new(StringComparer.Ordinal);
@@ -45,6 +46,17 @@ internal sealed class DirectoryUses
         ? new(found) { UsedAt = use.UsedAt, FormerMountPoint = HasWrongMount(found, use) ? use.MountPoint : "" }
         : found;
 
+    /// <summary>The last used paths inside or around one that has no use of its own. Only they can show a wrong mount.</summary>
+    public List<string> FindNested(string path)
+    {
+        IEnumerable<string> nested =
+            from use in _uses.Values
+            where HostBinds.IsWithin(use.Path, path) || HostBinds.IsWithin(path, use.Path)
+            orderby use.UsedAt descending
+            select use.Path;
+        return _uses.ContainsKey(path) ? [] : [.. nested.Take(MaxNestedPaths)];
+    }
+
     /// <summary>Completes when the use is on disk. A full disk does not keep the task from starting.</summary>
     public Task AddAsync(List<string> paths)
     {
@@ -60,7 +72,7 @@ internal sealed class DirectoryUses
         IEnumerable<BindSource> changed =
             from source in described
             let last = _uses.GetValueOrDefault(source.Path)
-            where source is { MountPoint.Length: > 0, FormerMountPoint: "" }
+            where source is { MountPoint.Length: > 0, FormerMountPoint: "", WrongNested: null }
             where source.MountPoint != last?.MountPoint || !IsSameDirectory(source, last)
             select UseOf(source, now);
         return WriteAsync([.. changed]);

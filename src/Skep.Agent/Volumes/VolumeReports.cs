@@ -93,8 +93,16 @@ internal sealed class VolumeReports(
     /// <summary>What the node has at the sources of binds, and when its tasks last used them. It must have an engine.</summary>
     public async Task<List<BindSource>> InspectPathsAsync(IEnumerable<string> paths, CancellationToken ct)
     {
-        List<BindSource> found = await volumes!.InspectPathsAsync(paths, ct);
-        return found.ConvertAll(uses.Describe);
+        List<BindSource> found = (await volumes!.InspectPathsAsync(paths, ct)).ConvertAll(uses.Describe);
+        foreach (BindSource source in found)
+        {
+            if (uses.FindNested(source.Path) is [_, ..] nested)
+            {
+                List<BindSource> around = (await volumes.InspectPathsAsync(nested, ct)).ConvertAll(uses.Describe);
+                source.WrongNested = around.Find(static other => other.FormerMountPoint.Length > 0);
+            }
+        }
+        return found;
     }
 
     /// <summary>Tells the leader which volumes of its image a task has, and which of them it has written.</summary>

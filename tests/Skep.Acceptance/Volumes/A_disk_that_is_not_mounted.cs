@@ -22,6 +22,7 @@ public sealed class A_disk_that_is_not_mounted
         string mountPoint = project.PathOf("mnt"), files = project.PathOf("mnt/files");
         string mount = $"mount --bind {project.PathOf("disk")} {mountPoint}", unmount = $"umount --lazy {mountPoint}";
         project.Write("mnt/files/log", "old\n");
+        project.Write("mnt/files/inner/log", "old\n");
         project.Write("earlier/files/log", "earlier\n");
         project.Write("disk/files/log", "current\n");
         project.Write(".env", $"FILES={files}");
@@ -44,11 +45,14 @@ public sealed class A_disk_that_is_not_mounted
         await c.UntilPrintsAsync("is not mounted on node-1.* with touch", "service", "why", "shop_uploads");
         Said backup = await c.Skep.CtlAsync("stack", "backup", "shop", "--repository", "offsite");
         Assert.Contains($"which was on the file system at {mountPoint}", backup.Errors, StringComparison.Ordinal);
-        await c.Skep.OkAsync(
-            "service", "create", "--name", "job", "--mode", "replicated-job", "--image", "busybox", "--command", "/bin/touch",
-            "--args", "/data/note", "--mount", $"type=bind,source={files},target=/data");
-        await c.UntilPrintsAsync("is not mounted on node-1", "service", "why", "job");
-        await c.RemoveAsync("job");
+        foreach (string source in (string[])[files, mountPoint, $"{files}/inner"])
+        {
+            await c.Skep.OkAsync(
+                "service", "create", "--name", "job", "--mode", "replicated-job", "--image", "busybox", "--command", "/bin/touch",
+                "--args", "/data/note", "--mount", $"type=bind,source={source},target=/data");
+            await c.UntilPrintsAsync("is not mounted on node-1", "service", "why", "job");
+            await c.RemoveAsync("job");
+        }
 
         await c[1].Machine.RunAsync($"mount --bind {project.PathOf("earlier")} {mountPoint}");
         await c.UntilPrintsAsync($"{files} on node-1 is an older directory", "service", "why", "shop_uploads");

@@ -104,6 +104,20 @@ public sealed class DirectoryUsesTests : IDisposable
         Assert.Equal(former, Open().Describe(found).FormerMountPoint);
     }
 
+    [Theory]
+    [InlineData("/srv", "/srv/a/b,/srv/a")]
+    [InlineData("/srv/a/c", "/srv/a")]
+    [InlineData("/srv/a", "")] // its own use tells
+    [InlineData("/srv/ab", "")]
+    public async Task A_new_path_is_judged_by_the_used_ones_inside_and_around_it(string path, string nested)
+    {
+        await Open().AddAsync(["/srv/a"]);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await Open().AddAsync(["/srv/a/b"]);
+
+        Assert.Equal(nested, string.Join(',', Open().FindNested(path)));
+    }
+
     [Fact]
     public async Task A_start_that_no_manager_has_checked_does_not_replace_a_missing_mount()
     {

@@ -219,13 +219,14 @@ internal sealed class BindReview
 
     private string? WhyWaitForMount(IEnumerable<BindSource> sources)
     {
-        if (IsRunning || sources.FirstOrDefault(static source => source.HasWrongMount()) is not { } wrong)
+        BindSource? wrong = sources.Select(static source => source.WrongNested ?? source).FirstOrDefault(BindSources.HasWrongMount);
+        if (IsRunning || wrong is null)
         {
             return null;
         }
         string accept = wrong.Kind == Kind.Missing
-            ? "To start with an empty directory instead, create it"
-            : "To start with what is at that path now instead, update the directory's time with touch";
+            ? $"To start with an empty directory instead, create {UserText.Short(wrong.Path)}"
+            : $"To start with what is there now instead, update the time of {UserText.Short(wrong.Path)} with touch";
         return $"waiting, because {wrong.DescribeWrongMount(_node)}, and the task continues. {accept}";
     }
 

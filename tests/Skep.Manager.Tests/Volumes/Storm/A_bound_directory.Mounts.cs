@@ -28,8 +28,8 @@ public sealed partial class A_bound_directory
     });
 
     [Theory]
-    [InlineData(null, "To start with an empty directory instead, create it")]
-    [InlineData(0L, "To start with what is at that path now instead, update the directory's time with touch")]
+    [InlineData(null, "To start with an empty directory instead, create /srv/files")]
+    [InlineData(0L, "To start with what is there now instead, update the time of /srv/files with touch")]
     public Task It_starts_without_the_disk_as_advised_and_does_not_wait_again(long? hidden, string advice) => RunAsync(() =>
     {
         _ = RemoveAndBootWithoutDisk(hidden);

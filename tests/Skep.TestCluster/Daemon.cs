@@ -5,8 +5,6 @@ namespace Skep.TestCluster;
 /// <summary>One swarmd: its state directory, its flags and its process, which can be killed and started again.</summary>
 internal sealed class Daemon(string directory, string name, string[] flags, string[] wrapper) : IAsyncDisposable
 {
-    private const int TerminatedExitCode = 143;
-
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
     private Process? _process;
 
@@ -92,14 +90,12 @@ internal sealed class Daemon(string directory, string name, string[] flags, stri
         await EndedAsync();
     }
 
-    /// <summary>Stops it with SIGTERM, and checks that this build has stopped in order.</summary>
+    /// <summary>Stops it with SIGTERM, and checks that it has stopped in order.</summary>
     public async Task StopAsync()
     {
         Signal(Posix.Terminate);
         int exitCode = await EndedAsync();
-
-        // A daemon that has not stopped after 15 s ends itself. A release cannot be changed, so an upgrade must cope with that.
-        Assert.True(exitCode == 0 || (IsRelease && exitCode == TerminatedExitCode), $"{Name} exited with {exitCode}:\n{Log}");
+        Assert.True(exitCode == 0, $"{Name} exited with {exitCode}:\n{Log}");
     }
 
     /// <summary>Waits until it has ended by itself.</summary>

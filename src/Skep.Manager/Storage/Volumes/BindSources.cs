@@ -11,7 +11,7 @@ internal static class BindSources
     public static bool HasVanishedAfter(this BindSource source, BindSource other) => source.Path == other.Path
         && source is { HasData: false, UsedAt: not null } && (other.UsedAt is null || other.UsedAt < source.UsedAt);
 
-    /// <summary>Whether the path no longer leads to the directory that a task has last used, but to an older one or to none.</summary>
+    /// <summary>Whether the path leads to an older directory than the one that a task has last used, or to none.</summary>
     public static bool HasWrongMount(this BindSource source) => source.FormerMountPoint.Length > 0;
 
     /// <summary>The fault and its fix.</summary>

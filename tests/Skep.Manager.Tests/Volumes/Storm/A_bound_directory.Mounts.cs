@@ -114,6 +114,43 @@ public sealed partial class A_bound_directory
     });
 
     [Fact]
+    public Task The_wait_for_a_mount_outlasts_a_partition_and_a_change_of_leader() => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        Run(3);
+        Action mount = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden: 1);
+        Run(10);
+
+        Agents["n3"].Disconnect();
+        ChangeLeader();
+        Run(10);
+        Agents["n3"].Connect();
+
+        Assert.Contains(ObserveIncidents(seconds: 60), static incident => incident.Summary.Contains(NotMounted, StringComparison.Ordinal));
+        Assert.Empty(Containers);
+        mount();
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_task_that_is_not_pinned_is_rejected_if_the_missing_mount_leaves_no_directory() => RunAsync(() =>
+    {
+        Cluster.Drain("n1");
+        Cluster.Drain("n2");
+        Agents["n3"].Engine.Touch(StormStack.Directory);
+        Deploy([_file.WithBind.With(static spec => spec.Annotations.Labels["skep.volumes"] = "per-node")]);
+        RunUntilWritten(StormStack.FilesPath);
+
+        Action mount = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory);
+        Run(10);
+
+        Assert.Contains("observed Rejected on n3", Cluster.Describe(), StringComparison.Ordinal);
+        Assert.Empty(Containers);
+        mount();
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
     public Task It_starts_on_another_node_as_advised() => RunAsync(() =>
     {
         _ = RemoveAndBootWithoutDisk(hidden: null);

@@ -9,6 +9,9 @@ namespace Skep.Storage;
 /// <summary>Looks at the source of a bind mount.</summary>
 public static class HostDirectory
 {
+    /// <summary>The file with which a person accepts a directory that is not on the file system of its last use.</summary>
+    public const string AcceptFile = ".skep-accept";
+
     private const int MaxEntries = 1_000;
 
     private static readonly EnumerationOptions Recursive = new() { RecurseSubdirectories = true, AttributesToSkip = 0 };
@@ -44,19 +47,26 @@ public static class HostDirectory
         {
             return new() { Path = path, Kind = Kind.Missing };
         }
-        bool hasData = Directory.EnumerateFileSystemEntries(path).Any(static entry => Path.GetFileName(entry) != "lost+found");
-        InodeStatus status = directory.Status;
-        bool hasBirthTime = (status.Fields & InodeStatus.BirthTime) != 0;
+        var acceptFile = new FileInfo(Path.Combine(path, AcceptFile));
         return new()
         {
             Path = path,
             Kind = Kind.Directory,
-            HasData = hasData,
-            Inode = status.Number,
+            HasData = Directory.EnumerateFileSystemEntries(path).Select(Path.GetFileName).Any(IsData),
+            Inode = directory.Status.Number,
             ModifiedAt = LatestChange(path).ToTimestamp(),
-            ChangedAt = new() { Seconds = status.ChangedSeconds, Nanos = (int)status.ChangedNanos },
-            CreatedAt = hasBirthTime ? new() { Seconds = status.BornSeconds, Nanos = (int)status.BornNanos } : null,
+            CreatedAt = BirthTimeOf(directory.Status),
+            AcceptedAt = acceptFile.Exists ? acceptFile.LastWriteTimeUtc.ToTimestamp() : null,
         };
+
+        static bool IsData(string? name) => name is not ("lost+found" or AcceptFile);
+    }
+
+    /// <summary>Null if the file system has no birth times. That of a file system's root is when it was made.</summary>
+    public static Timestamp? BirthTimeOf(string path)
+    {
+        using var directory = Inode.OpenRoot(path);
+        return BirthTimeOf(directory.Status);
     }
 
     /// <summary>Whether a directory is the root of a file system, and so cannot be renamed.</summary>
@@ -65,6 +75,9 @@ public static class HostDirectory
         using Inode directory = Inode.OpenRoot(path), parent = Inode.OpenRoot(Path.GetDirectoryName(path) ?? "/");
         return directory.Status.FileSystem != parent.Status.FileSystem;
     }
+
+    private static Timestamp? BirthTimeOf(InodeStatus status) =>
+        (status.Fields & InodeStatus.BirthTime) != 0 ? new() { Seconds = status.BornSeconds, Nanos = (int)status.BornNanos } : null;
 
     // The enumeration is breadth-first.
     private static DateTimeOffset LatestChange(string path)

@@ -113,9 +113,9 @@ internal sealed class ConnectionListener(
                 case ConnectionRequest.KindOneofCase.InspectVolume:
                     DiskVolume? found = executor.Volumes is { } volumes ? await volumes.InspectAsync(request.InspectVolume, ct) : null;
                     return new ConnectionEnd { Volume = found ?? new() { Name = request.InspectVolume } };
-                case ConnectionRequest.KindOneofCase.InspectPaths when executor.Volumes is not null && worker.Volumes is { } reports:
+                case ConnectionRequest.KindOneofCase.InspectPaths when worker.Volumes?.Binds is { } binds:
                     IEnumerable<string> paths = request.InspectPaths.Paths.Select(static path => path.Path);
-                    return new ConnectionEnd { Paths = new() { Paths = { await reports.InspectPathsAsync(paths, ct) } } };
+                    return new ConnectionEnd { Paths = new() { Paths = { await binds.InspectAsync(paths, ct) } } };
                 case ConnectionRequest.KindOneofCase.ReportVolumes:
                     await (worker.Volumes?.ReportNowAsync(ct) ?? Task.CompletedTask);
                     return new ConnectionEnd();

@@ -21,8 +21,11 @@ public interface IVolumeDirectories
     /// <summary>The name of a foreign container with a task's image and command that writes to its data, or null.</summary>
     Task<string?> FindTwinAsync(SwarmTask task, CancellationToken ct) => Task.FromResult<string?>(null);
 
-    /// <summary>Creates the source of a bind, or updates its status change time if it exists.</summary>
+    /// <summary>Creates the source of a bind.</summary>
     void CreatePath(string path);
+
+    /// <summary>Deletes <see cref="HostDirectory.AcceptFile"/> from the source of a bind.</summary>
+    void DeleteAcceptFile(string path);
 
     /// <summary>Calls back at the start, and whenever a volume may have changed, until the engine closes the connection.</summary>
     Task WatchAsync(Action onChange, CancellationToken ct);

@@ -6,7 +6,6 @@ using Microsoft.Extensions.Logging;
 using Skep.Linux;
 using Skep.Specs;
 using Skep.V1;
-using Kind = Skep.V1.BindSource.Types.Kind;
 
 namespace Skep.Agent.Volumes;
 
@@ -19,7 +18,6 @@ internal sealed class DirectoryUses
 {
     public const int MaxPaths = 2_000;
 
-    private const int MaxNestedPaths = 16;
     private const string FileName = "directories";
 
     private readonly ConcurrentDictionary<string, BindSource> _uses = new(StringComparer.Ordinal);
@@ -27,6 +25,7 @@ internal sealed class DirectoryUses
     private readonly string _file;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private bool _isSaved = true;
 
     /// <param name="directory">The agent's own, which must exist.</param>
     public DirectoryUses(string directory, TimeProvider time, ILogger logger)
@@ -43,18 +42,22 @@ internal sealed class DirectoryUses
 
     /// <summary>What was found at a path, with what its last use adds to that.</summary>
     public BindSource Describe(BindSource found) => _uses.TryGetValue(found.Path, out BindSource? use)
-        ? new(found) { UsedAt = use.UsedAt, FormerMountPoint = HasWrongMount(found, use) ? use.MountPoint : "" }
+        ? new(found) { UsedAt = use.UsedAt, FormerMountPoint = MountRule.HasChanged(found, use) ? use.MountPoint : "" }
         : found;
 
-    /// <summary>The last used paths inside or around one that has no use of its own. Only they can show a wrong mount.</summary>
+    /// <summary>
+    /// The paths that stand in for one whose mount is not recorded: the nearest used one around it, and the last used one inside it.
+    /// </summary>
     public List<string> FindNested(string path)
     {
-        IEnumerable<string> nested =
-            from use in _uses.Values
-            where HostBinds.IsWithin(use.Path, path) || HostBinds.IsWithin(path, use.Path)
-            orderby use.UsedAt descending
-            select use.Path;
-        return _uses.ContainsKey(path) ? [] : [.. nested.Take(MaxNestedPaths)];
+        if (_uses.GetValueOrDefault(path) is { MountPoint.Length: > 0 })
+        {
+            return [];
+        }
+        List<BindSource> known = [.. _uses.Values.Where(static use => use.MountPoint.Length > 0)];
+        BindSource? around = known.Where(use => HostBinds.IsWithin(path, use.Path)).MaxBy(static use => use.Path.Length);
+        BindSource? inside = known.Where(use => HostBinds.IsWithin(use.Path, path)).MaxBy(static use => use.UsedAt);
+        return [.. new[] { around?.Path, inside?.Path }.OfType<string>()];
     }
 
     /// <summary>Completes when the use is on disk. A full disk does not keep the task from starting.</summary>
@@ -72,8 +75,7 @@ internal sealed class DirectoryUses
         IEnumerable<BindSource> changed =
             from source in described
             let last = _uses.GetValueOrDefault(source.Path)
-            where source is { MountPoint.Length: > 0, FormerMountPoint: "", WrongNested: null }
-            where source.MountPoint != last?.MountPoint || !IsSameDirectory(source, last)
+            where source is { MountPoint.Length: > 0, FormerMountPoint: "" } && !UseOf(source, last?.UsedAt).Equals(last)
             select UseOf(source, now);
         return WriteAsync([.. changed]);
     }
@@ -81,44 +83,44 @@ internal sealed class DirectoryUses
     /// <summary>Adds the uses of the directories that have none recorded.</summary>
     public Task AddMissedAsync(IEnumerable<BindSource> uses) => WriteAsync([.. uses.Where(use => LastUseOf(use.Path) is null)]);
 
-    private static BindSource UseOf(BindSource source, Timestamp now) =>
-        new() { Path = source.Path, UsedAt = now, MountPoint = source.MountPoint, Inode = source.Inode, CreatedAt = source.CreatedAt };
+    /// <summary>Makes the present mount of a directory the expected one. That is no use, because no task may follow.</summary>
+    public Task AcceptMountAsync(BindSource found) => WriteAsync([UseOf(found, LastUseOf(found.Path))]);
 
-    // Inode numbers repeat on other disks, and birth times within a tick of the kernel's clock.
-    private static bool IsSameDirectory(BindSource a, BindSource b) => a.Inode == b.Inode && Equals(a.CreatedAt, b.CreatedAt);
+    /// <summary>Forgets that the paths in a directory were on a mount.</summary>
+    public Task ForgetMountsAsync(string directory, string mountPoint) => WriteAsync(
+    [
+        .. from use in _uses.Values
+           where HostBinds.IsWithin(use.Path, directory) && use.MountPoint == mountPoint
+           select new BindSource { Path = use.Path, UsedAt = use.UsedAt },
+    ]);
 
-    // Without its mount, the path leads to the file system beneath, which may have an old copy. A mount that returns hides what was written
-    // there. If the directory has changed since the last use, a person has put the data there, or has agreed to continue without it.
-    private static bool HasWrongMount(BindSource found, BindSource use)
+    /// <summary>Repeats a write that has failed, as on a full disk.</summary>
+    public Task SaveAsync() => WriteAsync([]);
+
+    private static BindSource UseOf(BindSource source, Timestamp? usedAt) => new()
     {
-        bool isOlder = found.Kind == Kind.Missing || (found.Kind == Kind.Directory && found.ChangedAt < use.UsedAt);
-        if (!isOlder || found.MountPoint.Length == 0 || use.MountPoint.Length == 0)
-        {
-            return false;
-        }
-        if (found.CreatedAt is not null && use.CreatedAt is not null)
-        {
-            return !IsSameDirectory(found, use);
-        }
-
-        // A path gets to an unrelated mount only through a link that a person has made.
-        (string now, string before) = (found.MountPoint.TrimEnd('/'), use.MountPoint.TrimEnd('/'));
-        return now != before && (HostBinds.IsWithin(before, now) || HostBinds.IsWithin(now, before));
-    }
+        Path = source.Path,
+        UsedAt = usedAt,
+        Inode = source.Inode,
+        CreatedAt = source.CreatedAt,
+        MountPoint = source.MountPoint,
+        MountCreatedAt = source.MountCreatedAt,
+    };
 
     private async Task WriteAsync(List<BindSource> uses)
     {
-        if (uses.Count == 0)
-        {
-            return;
-        }
-
         await _turn.WaitAsync();
         try
         {
+            if (uses.Count == 0 && _isSaved)
+            {
+                return;
+            }
+            _isSaved = false;
             uses.ForEach(use => _uses[use.Path] = use);
             ForgetOldest();
             WholeFile.Write(_file, new BindSourceList { Paths = { _uses.Values } }.ToByteArray());
+            _isSaved = true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

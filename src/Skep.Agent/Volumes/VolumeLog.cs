@@ -19,9 +19,15 @@ internal static partial class VolumeLog
     [LoggerMessage(8936, LogLevel.Warning, "cannot create directory {Path} for a task: {Reason}")]
     public static partial void NotCreated(ILogger logger, string path, string reason);
 
-    [LoggerMessage(8945, LogLevel.Warning, "cannot record in {Path} which host directories tasks use; the next task tries again: {Reason}")]
+    [LoggerMessage(8945, LogLevel.Warning, "cannot record in {Path} which host directories tasks use, and will try again: {Reason}")]
     public static partial void UsesNotWritten(ILogger logger, string path, string reason);
 
     [LoggerMessage(8946, LogLevel.Warning, "cannot read {Path}, so the node forgets which host directories tasks have used: {Reason}")]
     public static partial void UsesNotRead(ILogger logger, string path, string reason);
+
+    [LoggerMessage(8947, LogLevel.Warning, "directory {Path} is accepted on the file system at {MountPoint}; it was on that at {Former}")]
+    public static partial void MountAccepted(ILogger logger, string path, string mountPoint, string former);
+
+    [LoggerMessage(8948, LogLevel.Warning, "cannot delete the file that accepts the mount of directory {Path}: {Reason}")]
+    public static partial void AcceptFileNotDeleted(ILogger logger, string path, string reason);
 }

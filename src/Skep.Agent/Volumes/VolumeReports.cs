@@ -32,6 +32,9 @@ internal sealed class VolumeReports(
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly HashSet<string> _unwritable = new(StringComparer.Ordinal);
 
+    /// <summary>Null if the node has no engine.</summary>
+    public BindInspector? Binds { get; } = volumes is null ? null : new(volumes, uses, time, logger);
+
     /// <summary>The paths that the leader checks. Global services have no slots, and use the directories of each node.</summary>
     public static List<string> BindsOf(SwarmTask task) =>
         task.Slot > 0 || task.JobIteration is not null ? HostBinds.PathsOf(task.Spec) : [];
@@ -90,21 +93,6 @@ internal sealed class VolumeReports(
         from path in BindsOf(task)
         select new BindSource { Path = path, UsedAt = task.Status.Timestamp });
 
-    /// <summary>What the node has at the sources of binds, and when its tasks last used them. It must have an engine.</summary>
-    public async Task<List<BindSource>> InspectPathsAsync(IEnumerable<string> paths, CancellationToken ct)
-    {
-        List<BindSource> found = (await volumes!.InspectPathsAsync(paths, ct)).ConvertAll(uses.Describe);
-        foreach (BindSource source in found)
-        {
-            if (uses.FindNested(source.Path) is [_, ..] nested)
-            {
-                List<BindSource> around = (await volumes.InspectPathsAsync(nested, ct)).ConvertAll(uses.Describe);
-                source.WrongNested = around.Find(static other => other.FormerMountPoint.Length > 0);
-            }
-        }
-        return found;
-    }
-
     /// <summary>Tells the leader which volumes of its image a task has, and which of them it has written.</summary>
     public Task<ReportResult> TryReportImageVolumesAsync(SwarmTask task, List<ImageVolume> ofImage, CancellationToken ct)
     {
@@ -155,7 +143,7 @@ internal sealed class VolumeReports(
     private async Task<VolumeReport> InspectAllAsync(SwarmTask task, IEnumerable<string> names, CancellationToken ct)
     {
         var report = new VolumeReport { TaskId = task.Id };
-        report.BindSources.Add(BindsOf(task) is [_, ..] paths ? await InspectPathsAsync(paths, ct) : []);
+        report.BindSources.Add(BindsOf(task) is [_, ..] paths ? await Binds!.InspectAsync(paths, ct) : []);
         foreach (string name in names)
         {
             report.Volumes.Add(await volumes!.InspectAsync(name, ct));
@@ -188,6 +176,7 @@ internal sealed class VolumeReports(
         while (true)
         {
             TimeSpan interval = MaxInterval;
+            await uses.SaveAsync();
             try
             {
                 await ReportAsync(calls, () => volumes!.ListAsync(ct), ct);
@@ -233,6 +222,11 @@ internal sealed class VolumeReports(
             foreach (string path in instructions.CreatePaths)
             {
                 hasChanged |= TryCreate(path);
+            }
+            if (instructions.AcceptPaths.Count > 0)
+            {
+                await Binds!.AcceptAsync(instructions.AcceptPaths, ct);
+                hasChanged = true;
             }
             foreach (VolumeMark mark in instructions.Marks)
             {

@@ -120,5 +120,7 @@ public static class TaskErrors
 
     public static bool IsDiskFull(string error) => error.Contains("no space left on device", StringComparison.OrdinalIgnoreCase);
 
+    public static bool IsBindSourceMissing(string error) => error.Contains("bind source path does not exist", StringComparison.Ordinal);
+
     private static bool IsExit(string error) => error.StartsWith(ExitPrefix, StringComparison.Ordinal);
 }

@@ -24,11 +24,11 @@ public sealed class A_disk_that_is_not_mounted
         project.Write("mnt/files/log", "old\n");
         project.Write("mnt/files/inner/log", "old\n");
         project.Write("earlier/files/log", "earlier\n");
-        project.Write("disk/files/log", "current\n");
         project.Write(".env", $"FILES={files}");
         project.Write("passphrase", "correct horse");
         string backups = Directory.CreateDirectory(Path.Combine(c.Skep.Directory, "backups")).FullName;
         await c.Skep.OkAsync("repository", "add", "offsite", backups, "--passphrase-file", project.PathOf("passphrase"));
+        project.Write("disk/files/log", "current\n"); // later than the other disk, because birth times tell them apart
         await c[1].Machine.RunAsync(mount);
         _ = (await project.StackAsync(c[1], "deploy")).Ok;
         _ = (await project.StackAsync(c[1], "rm", "shop")).Ok;
@@ -39,10 +39,12 @@ public sealed class A_disk_that_is_not_mounted
         await c[1].Machine.RunAsync(mount);
         await c.UntilPrintsAsync("^current\nstarted\nstarted\n$", "exec", "shop_uploads.1", "cat", "/data/log");
         _ = (await project.StackAsync(c[1], "deploy")).Ok;
+        await c.Skep.OkAsync("stack", "backup", "shop", "--repository", "offsite");
 
         await c[1].Machine.RunAsync(unmount);
+        project.Write("mnt/files/stray/note", "a change of the old copy is no consent");
         await c.Skep.OkAsync("service", "update", "shop_uploads", "--force");
-        await c.UntilPrintsAsync("is not mounted on node-1.* with touch", "service", "why", "shop_uploads");
+        await c.UntilPrintsAsync("is not mounted on node-1.*create the file .skep-accept", "service", "why", "shop_uploads");
         Said backup = await c.Skep.CtlAsync("stack", "backup", "shop", "--repository", "offsite");
         Assert.Contains($"which was on the file system at {mountPoint}", backup.Errors, StringComparison.Ordinal);
         foreach (string source in (string[])[files, mountPoint, $"{files}/inner"])
@@ -55,10 +57,17 @@ public sealed class A_disk_that_is_not_mounted
         }
 
         await c[1].Machine.RunAsync($"mount --bind {project.PathOf("earlier")} {mountPoint}");
-        await c.UntilPrintsAsync($"{files} on node-1 is an older directory", "service", "why", "shop_uploads");
+        await c.UntilPrintsAsync($"{mountPoint} on node-1 has another file system", "service", "why", "shop_uploads");
         await c[1].Machine.RunAsync(unmount);
 
-        await c[1].Machine.RunAsync($"touch {files}");
+        await c[1].Machine.RunAsync($"touch {files}/.skep-accept");
         await c.UntilPrintsAsync("^old\nstarted\n$", "exec", "shop_uploads.1", "cat", "/data/log");
+        Assert.False(File.Exists($"{files}/.skep-accept"));
+
+        // A restore is a choice of the files too.
+        await c[1].Machine.RunAsync($"mount --bind {project.PathOf("earlier")} {mountPoint}");
+        Said restore = await c.Skep.CtlAsync("stack", "restore", "shop", "--repository", "offsite", "--replace");
+        Assert.Contains($"{files} is restored to another file system", restore.Ok + restore.Errors, StringComparison.Ordinal);
+        await c.UntilPrintsAsync("^current\n(started\n)+$", "exec", "shop_uploads.1", "cat", "/data/log");
     }
 }

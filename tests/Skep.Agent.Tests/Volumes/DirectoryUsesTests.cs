@@ -54,6 +54,19 @@ public sealed class DirectoryUsesTests : IDisposable
     }
 
     [Fact]
+    public async Task Or_as_soon_as_the_disk_has_space_again()
+    {
+        DirectoryUses uses = Open();
+        Directory.Delete(_directory);
+        await uses.AddAsync(["/srv/a"]);
+
+        Directory.CreateDirectory(_directory);
+        await uses.SaveAsync();
+
+        Assert.NotNull(Open().LastUseOf("/srv/a"));
+    }
+
+    [Fact]
     public async Task A_missed_use_does_not_replace_a_recorded_one()
     {
         await Open().AddAsync(["/srv/a"]);
@@ -64,56 +77,16 @@ public sealed class DirectoryUsesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("/srv/disk", "/", "/srv/disk")]
-    [InlineData("/srv/disk", "/srv", "/srv/disk")]
-    [InlineData("/srv/disk", "/srv/disk", "")]
-    [InlineData("/srv", "/srv/disk", "/srv")] // it hides the directory
-    [InlineData("/srv/disk", "/mnt", "")] // a link to the disk's new place
-    [InlineData("/srv/disk", "", "")] // the path could not be inspected
-    public async Task A_mount_is_wrong_if_it_is_above_or_below_that_of_the_last_use(string used, string now, string former)
-    {
-        await Open().AddMountsAsync([new() { Path = "/srv/disk/a", MountPoint = used }]);
-        await Open().AddAsync(["/srv/disk/a"]);
-
-        Assert.Equal(former, Open().Describe(new() { Path = "/srv/disk/a", Kind = Kind.Missing, MountPoint = now }).FormerMountPoint);
-    }
-
-    [Theory]
-    [InlineData(-1, "/srv")]
-    [InlineData(1, "")]
-    public async Task A_directory_that_has_changed_since_its_last_use_replaces_the_mount(int minutesAfterUse, string former)
-    {
-        await Open().AddMountsAsync([new() { Path = "/srv/a", MountPoint = "/srv" }]);
-        var changedAt = _time.GetUtcNow().AddMinutes(minutesAfterUse).ToTimestamp();
-        var found = new BindSource { Path = "/srv/a", Kind = Kind.Directory, MountPoint = "/", ChangedAt = changedAt };
-
-        Assert.Equal(former, Open().Describe(found).FormerMountPoint);
-    }
-
-    [Theory]
-    [InlineData("/srv", 1, "/srv")] // an earlier disk
-    [InlineData("/srv", 2, "")]
-    [InlineData("/srv/a", 2, "")] // the same directory through a bind mount
-    public async Task The_birth_time_tells_the_directory_from_an_older_copy(string mountPoint, int createdAt, string former)
-    {
-        await Open().AddMountsAsync([new() { Path = "/srv/a", MountPoint = "/srv", CreatedAt = new() { Seconds = 2 } }]);
-        await Open().AddAsync(["/srv/a"]);
-        var found = new BindSource { Path = "/srv/a", Kind = Kind.Directory, MountPoint = mountPoint };
-        found.CreatedAt = found.ChangedAt = new() { Seconds = createdAt };
-
-        Assert.Equal(former, Open().Describe(found).FormerMountPoint);
-    }
-
-    [Theory]
-    [InlineData("/srv", "/srv/a/b,/srv/a")]
+    [InlineData("/srv", "/srv/a/b")]
+    [InlineData("/srv/a/b/c", "/srv/a/b")]
     [InlineData("/srv/a/c", "/srv/a")]
     [InlineData("/srv/a", "")] // its own use tells
     [InlineData("/srv/ab", "")]
     public async Task A_new_path_is_judged_by_the_used_ones_inside_and_around_it(string path, string nested)
     {
-        await Open().AddAsync(["/srv/a"]);
+        await Open().AddMountsAsync([new() { Path = "/srv/a", MountPoint = "/srv" }]);
         _time.Advance(TimeSpan.FromSeconds(1));
-        await Open().AddAsync(["/srv/a/b"]);
+        await Open().AddMountsAsync([new() { Path = "/srv/a/b", MountPoint = "/srv" }]);
 
         Assert.Equal(nested, string.Join(',', Open().FindNested(path)));
     }

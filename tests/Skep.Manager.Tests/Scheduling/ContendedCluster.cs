@@ -1,5 +1,4 @@
 using Docker.Swarmkit.V1;
-using Skep.Manager.Scheduling;
 using Skep.Manager.Shares;
 using Skep.Manager.Tests.Endpoints;
 using Skep.Manager.Tests.Orchestration;
@@ -13,12 +12,9 @@ namespace Skep.Manager.Tests.Scheduling;
 /// <summary>Nodes with 4 CPUs and 8 GiB, under the real orchestrator and scheduler.</summary>
 internal sealed class ContendedCluster
 {
-    private SchedulerCore _core = null!;
-    private StoreSubscription? _commits;
-
     public ContendedCluster(int nodes = 1, int seed = 1)
     {
-        Manager = new(nodes, seed) { HasScheduler = true, Scheduler = CatchUp };
+        Manager = new(nodes, seed) { HasScheduler = true };
         for (int i = 1; i <= nodes; i++)
         {
             Manager.Change($"n{i}", static n => n.Description.Resources = new() { NanoCpus = 4_000_000_000, MemoryBytes = 8 * A.GiB });
@@ -34,8 +30,7 @@ internal sealed class ContendedCluster
 
     public void ChangeLeader()
     {
-        _commits?.Dispose();
-        (_core, _commits) = Manager.Store.ReadAndSubscribe(SchedulerCore.From, 1_000_000);
+        Manager.StartLastingScheduler();
         Manager.StartManager();
     }
 
@@ -61,13 +56,4 @@ internal sealed class ContendedCluster
 
     public string Describe() => string.Join('\n', Manager.Store.Read(static view => StoredShares.Roles.All(view).Select(r => $"{r.Value}")
         .Concat(view.List<Service>().Select(s => $"{s.Id}: {s.Spec.Task.Resources.Reservations}")).ToList()).Append(Manager.Describe()));
-
-    private SchedulerCore CatchUp()
-    {
-        while (_commits!.Commits.TryRead(out StoreCommit? commit))
-        {
-            commit.Changes.ToList().ForEach(change => _core.Note(change, Manager.Now));
-        }
-        return _core;
-    }
 }

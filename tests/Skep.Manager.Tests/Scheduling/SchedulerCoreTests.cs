@@ -74,15 +74,16 @@ public sealed class SchedulerCoreTests
         Assert.Equal(["a"], Places(_core.Decide(Noon + FailureLog.Window)));
     }
 
-    [Fact]
-    public void A_node_with_a_full_disk_is_tried_last_after_one_rejection()
+    [Theory]
+    [InlineData("the node cannot write to its state directory: No space left on device")]
+    [InlineData("invalid mount config for type \"bind\": bind source path does not exist: /srv/files")]
+    public void A_node_that_would_reject_the_next_task_too_is_tried_last_after_one_rejection(string error)
     {
         Have(A.Node("a"), A.Node("b"));
         SwarmTask assigned = A.Task("f", node: "a", state: TaskState.Assigned);
         Have(assigned, A.Task("b1", node: "b", state: TaskState.Running));
-        const string error = "the node cannot write to its state directory: No space left on device";
 
-        Note(StoreChangeKind.Update, assigned.With(static t => t.Status = new() { State = TaskState.Rejected, Err = error }), assigned);
+        Note(StoreChangeKind.Update, assigned.With(t => t.Status = new() { State = TaskState.Rejected, Err = error }), assigned);
         Have(A.Task("t"));
 
         Assert.Equal(["b"], Places(_core.Decide(Noon)));

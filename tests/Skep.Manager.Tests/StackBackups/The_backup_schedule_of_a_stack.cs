@@ -90,6 +90,27 @@ public sealed class The_backup_schedule_of_a_stack
         Assert.Empty(Problems);
     }
 
+    [Theory]
+    [InlineData("n1", 0)]
+    [InlineData("n2", 1)]
+    public void Has_what_a_job_writes_to_the_directory_of_a_service_on_its_node(string nodeOfJob, int gaps)
+    {
+        StackService uploads = Shop.Service("uploads").With(static spec =>
+        {
+            spec.Annotations.Labels["skep.bind-node"] = "n1";
+            spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Bind, Source = "/srv/files", Target = "/files" });
+        });
+        StackService import = Shop.Job("import").With(spec =>
+        {
+            spec.Task.Placement = new() { Constraints = { $"node.id=={nodeOfJob}" } };
+            spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.Type.Bind, Source = "/srv/files/new", Target = "/new" });
+        });
+
+        _c.Succeed(WithBackup(Shop.Of(uploads, import)));
+
+        Assert.Equal(gaps, Problems.Count(static problem => problem.Contains("lacks the path /srv/files/new", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void Covers_the_volumes_that_the_status_lists_without_it()
     {

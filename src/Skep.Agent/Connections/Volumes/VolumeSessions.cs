@@ -24,7 +24,7 @@ internal sealed partial class VolumeSessions(
             CancellationTokenSource.CreateLinkedTokenSource(leader.Gone),
             new(TaskCreationOptions.RunContinuationsAsynchronously));
         Task previous = request.OperationId.Length > 0 ? Supersede(request.Volume, session) : Task.CompletedTask;
-        var steps = new VolumeSteps(request, volumes, worker.Volumes, new(worker), cacheDirectory, time);
+        var steps = new VolumeSteps(request, volumes, worker.Volumes?.Binds, new(worker), cacheDirectory, time);
         BackupDowntime? downtime = null;
         try
         {

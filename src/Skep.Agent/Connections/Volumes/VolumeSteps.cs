@@ -15,7 +15,7 @@ namespace Skep.Agent.Connections;
 internal sealed class VolumeSteps(
     VolumeSessionRequest session,
     IVolumeDirectories? volumes,
-    VolumeReports? reports,
+    BindInspector? binds,
     DumpCommands commands,
     string cacheDirectory,
     TimeProvider time)
@@ -126,16 +126,17 @@ internal sealed class VolumeSteps(
     // Backups of an old copy would displace the good ones.
     private async Task CheckMountAsync(CancellationToken ct)
     {
-        if (_directory is null || reports is null || volumes is null)
+        if (_directory is null || binds is null)
         {
             return;
         }
-        BindSource found = (await reports.InspectPathsAsync([_directory.Path], ct))[0];
+        BindSource found = (await binds.InspectAsync([_directory.Path], ct))[0];
         if (found.FormerMountPoint.Length > 0)
         {
             throw new IOException(
                 $"{UserText.Short(found.Path)} is not the directory that a task has last used, which was on the file system at "
-                + $"{UserText.Short(found.FormerMountPoint)}; restore that mount, or accept the present directory with touch");
+                + $"{UserText.Short(found.FormerMountPoint)}; restore that mount, or accept the present directory by creating the file "
+                + $"{HostDirectory.AcceptFile} in it");
         }
     }
 
@@ -208,8 +209,18 @@ internal sealed class VolumeSteps(
     {
         await Engine.CheckPathUnwrittenAsync(directory.Path, ct);
         ct.ThrowIfCancellationRequested();
-        string? replaced = directory.Activate(Staged, suffix);
-        return replaced is null ? new() : new() { Warnings = { $"the earlier files are kept in {replaced}" } };
+        var result = new VolumeStepResult();
+        if (directory.Activate(Staged, suffix) is { } replaced)
+        {
+            result.Warnings.Add($"the earlier files are kept in {replaced}");
+        }
+        if (binds is not null && await binds.AcceptRestoredAsync(directory.Path, ct) is { } former)
+        {
+            result.Warnings.Add(
+                $"{UserText.Short(directory.Path)} is restored to another file system than the one at {UserText.Short(former)}, on which "
+                + "a task has last used it. That one may have newer files");
+        }
+        return result;
     }
 
     private async Task<VolumeStepResult> DiscardAsync(CancellationToken ct)

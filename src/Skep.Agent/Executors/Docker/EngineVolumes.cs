@@ -98,11 +98,9 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         return twins.FirstOrDefault();
     }
 
-    public void CreatePath(string path)
-    {
-        Directory.CreateDirectory(path, CreatedPathMode);
-        Directory.SetLastAccessTimeUtc(path, services.Options.Time.GetUtcNow().UtcDateTime);
-    }
+    public void CreatePath(string path) => Directory.CreateDirectory(path, CreatedPathMode);
+
+    public void DeleteAcceptFile(string path) => File.Delete(Path.Combine(path, HostDirectory.AcceptFile));
 
     public async Task WatchAsync(Action onChange, CancellationToken ct)
     {
@@ -237,6 +235,10 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
             // Inspecting it comes first, because that triggers an automount.
             BindSource source = HostDirectory.Inspect(path);
             source.MountPoint = MountTable.Above(HostPath.Resolve(path))?.Point ?? "";
+            if (source is { Kind: not BindSource.Types.Kind.Other, MountPoint.Length: > 0 })
+            {
+                source.MountCreatedAt = HostDirectory.BirthTimeOf(source.MountPoint);
+            }
             return source;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

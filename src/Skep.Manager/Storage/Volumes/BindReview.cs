@@ -4,6 +4,7 @@ using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
+using Skep.Storage;
 using Skep.Store;
 using Skep.V1;
 using Kind = Skep.V1.BindSource.Types.Kind;
@@ -69,7 +70,7 @@ internal sealed class BindReview
     /// <returns>Whether the task waits for a person.</returns>
     public bool Write(WriteTransaction tx, BindSearch search, VolumeInstructions instructions)
     {
-        // A job has no data of its own, but what it writes to the wrong directory would end the wait of a service there.
+        // A job has no data of its own, but what it writes to the wrong directory is lost too.
         if (_service.Spec.IsJob() || (PinnedNodeId is null && !ServiceData.MayPin(tx, _service, SkepLabels.BindNode)))
         {
             NoteUnpinned(tx);
@@ -144,7 +145,13 @@ internal sealed class BindReview
         Dictionary<string, ulong> known = own.Count > 0 ? own : DirectoriesKnownOn(tx, _node.Id);
 
         // For data that is missing, Check has the advice.
-        string? wrongMount = givesUpMounts || _local.Exists(source => IsMissing(source, known)) ? null : WhyWaitForMount(_local);
+        bool lacksData = _local.Exists(source => IsMissing(source, known));
+        string? wrongMount = givesUpMounts || lacksData ? null : WhyWaitForMount(_local);
+        if (wrongMount is not null)
+        {
+            // The status would show that fault instead of this one.
+            ServiceData.Change(tx, _service, static found => found.MissingPath = "");
+        }
         string? outdated = IsFirstAfterRestore(tx) ? new RestoredBinds(tx, _service, _node, _local).WhyWait(search) : null;
         if ((outdated ?? wrongMount ?? WhyNotCreated(AddedPaths(tx), search)) is { } reason)
         {
@@ -163,9 +170,7 @@ internal sealed class BindReview
         });
         if (givesUpMounts)
         {
-            // Otherwise the task would wait for them at its next check.
-            IEnumerable<BindSource> givenUp = _local.Where(static source => source.Kind == Kind.Directory && source.HasWrongMount());
-            instructions.CreatePaths.Add(givenUp.Select(static source => source.Path));
+            instructions.AcceptPaths.Add(_local.Where(BindSources.HasWrongMount).Select(static source => source.Path));
         }
         return false;
     }
@@ -219,14 +224,15 @@ internal sealed class BindReview
 
     private string? WhyWaitForMount(IEnumerable<BindSource> sources)
     {
-        BindSource? wrong = sources.Select(static source => source.WrongNested ?? source).FirstOrDefault(BindSources.HasWrongMount);
+        BindSource? wrong = sources.FirstOrDefault(BindSources.HasWrongMount);
         if (IsRunning || wrong is null)
         {
             return null;
         }
+        string path = UserText.Short(wrong.Path);
         string accept = wrong.Kind == Kind.Missing
-            ? $"To start with an empty directory instead, create {UserText.Short(wrong.Path)}"
-            : $"To start with what is there now instead, update the time of {UserText.Short(wrong.Path)} with touch";
+            ? $"To start with an empty directory instead, create {path}, and the file {HostDirectory.AcceptFile} in it"
+            : $"To start with what is there now instead, create the file {HostDirectory.AcceptFile} in {path}";
         return $"waiting, because {wrong.DescribeWrongMount(_node)}, and the task continues. {accept}";
     }
 

@@ -11,20 +11,29 @@ internal static class BindSources
     public static bool HasVanishedAfter(this BindSource source, BindSource other) => source.Path == other.Path
         && source is { HasData: false, UsedAt: not null } && (other.UsedAt is null || other.UsedAt < source.UsedAt);
 
-    /// <summary>Whether the path leads to an older directory than the one that a task has last used, or to none.</summary>
+    /// <summary>Whether the path leads to another file system than at its last use, and nobody has accepted that.</summary>
     public static bool HasWrongMount(this BindSource source) => source.FormerMountPoint.Length > 0;
 
     /// <summary>The fault and its fix.</summary>
     public static string DescribeWrongMount(this BindSource source, Node node)
     {
         (string now, string before) = (source.MountPoint.TrimEnd('/'), source.FormerMountPoint.TrimEnd('/'));
-        (string path, string name) = (UserText.Short(source.Path), NodeNames.Of(node));
-        if (now != before && HostBinds.IsWithin(before, now))
+        (string path, string former, string name) =
+            (UserText.Short(source.Path), UserText.Short(source.FormerMountPoint), NodeNames.Of(node));
+        if (now == before)
         {
-            return $"{UserText.Short(before)} is not mounted on {name}, where a task has used {path} on that file system. Mount it";
+            return $"{former} on {name} has another file system than the one on which a task has last used {path}. Mount that one";
         }
-        return now != before && HostBinds.IsWithin(now, before)
-            ? $"the file system at {UserText.Short(now)} on {name} hides the directory {path} that a task has last used. Unmount it"
-            : $"{path} on {name} is an older directory than the one that a task has last used. Mount the disk that has that one";
+        if (HostBinds.IsWithin(before, now) && (HostBinds.IsWithin(source.Path, before) || HostBinds.IsWithin(before, source.Path)))
+        {
+            return $"{former} is not mounted on {name}, where a task has used {path} on that file system. Mount it";
+        }
+        if (HostBinds.IsWithin(now, before) && HostBinds.IsWithin(source.Path, now))
+        {
+            return $"the file system at {UserText.Short(now)} on {name} hides the directory {path} that a task has last used. Unmount it";
+        }
+
+        // The path has a symbolic link, or had one.
+        return $"{path} on {name} does not lead to the file system at {former}, where a task has last used it. Restore its mount or link";
     }
 }

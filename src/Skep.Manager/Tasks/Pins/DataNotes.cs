@@ -29,7 +29,8 @@ internal sealed class DataNotes(IStoreView view, Service service)
     public IEnumerable<Reason> Pins()
     {
         // For a task that waits for its data, this advice would start it empty.
-        string advice = view.TasksByService(service.Id).Any(static t => t.IsWanted() && t.Observed() < TaskState.Starting) ? "" : IfCache;
+        bool isWaiting = view.TasksByService(service.Id).Any(static t => t.IsWanted() && t.Observed() < TaskState.Starting);
+        string advice = isWaiting ? "" : $"That keeps its data, and needs no action. {IfCache}";
         foreach (KeptVolume kept in ImageVolumes.Of(service.Spec))
         {
             string node = StoredVolumes.Find(view, kept.Name)?.CopyFor(Name)?.NodeName ?? "(none)";

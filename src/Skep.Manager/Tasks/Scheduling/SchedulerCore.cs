@@ -211,9 +211,10 @@ internal sealed class SchedulerCore
             bool justFailed = state is TaskState.Failed or TaskState.Rejected
                 && old?.Status?.State <= TaskState.Running && task.NodeId.Length > 0 && FrameworkTasks.FrameworkOf(task) is null;
 
-            // Starts that time out are too slow to ever add up within the log's window, and a full disk rejects the next task too.
+            // Starts that time out are too slow to ever add up within the log's window.
             string error = task.Status!.Err;
-            bool isNodeToBlame = TaskErrors.IsStartTimeout(error) || (state == TaskState.Rejected && TaskErrors.IsDiskFull(error));
+            bool rejectsNextTask = state == TaskState.Rejected && (TaskErrors.IsDiskFull(error) || TaskErrors.IsBindSourceMissing(error));
+            bool isNodeToBlame = TaskErrors.IsStartTimeout(error) || rejectsNextTask;
             int weight = isNodeToBlame ? FailureLog.Enough : 1;
             for (int i = 0; justFailed && i < weight; i++)
             {

@@ -25,6 +25,7 @@ internal sealed partial class LittleManager
     private readonly StoreSubscription _watched;
     private readonly Dictionary<string, (TaskState State, DateTimeOffset Since)> _agents = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset> _stopping = new(StringComparer.Ordinal);
+    private (SchedulerCore Core, StoreSubscription Commits)? _lastingScheduler;
 
     public LittleManager(int nodes = 3, int seed = 1, Func<TimeProvider, ClusterStore>? store = null)
     {
@@ -78,9 +79,6 @@ internal sealed partial class LittleManager
     /// <summary>Whether the real scheduler places tasks, which looks at everything; by default a simple one does.</summary>
     public bool HasScheduler { get; set; }
 
-    /// <summary>The scheduler for a round, if it is to keep its memory between rounds.</summary>
-    public Func<SchedulerCore>? Scheduler { get; set; }
-
     /// <summary>What the orchestrator tells of restart delays.</summary>
     public WaitingTasks Waiting { get; } = new();
 
@@ -102,6 +100,13 @@ internal sealed partial class LittleManager
             Engine = new() { EngineVersion = "20.10" },
         },
     };
+
+    /// <summary>Starts a scheduler that remembers failures and claims between rounds. By default, each round has a new one.</summary>
+    public void StartLastingScheduler()
+    {
+        _lastingScheduler?.Commits.Dispose();
+        _lastingScheduler = Store.ReadAndSubscribe(SchedulerCore.From, 1_000_000);
+    }
 
     /// <summary>Another manager takes over, or this one starts again: all that is not in the store is forgotten.</summary>
     public void StartManager()
@@ -274,8 +279,21 @@ internal sealed partial class LittleManager
         }));
         AdoptVolumes();
         Wait(Store.BatchAsync(
-            (Scheduler?.Invoke() ?? Store.Read(SchedulerCore.From)).Decide(Now),
+            SchedulerOfRound().Decide(Now),
             (tx, decision) => Assert.True(decision.TryWrite(tx, Now.ToTimestamp()))));
+    }
+
+    private SchedulerCore SchedulerOfRound()
+    {
+        if (_lastingScheduler is not var (core, commits))
+        {
+            return Store.Read(SchedulerCore.From);
+        }
+        while (commits.Commits.TryRead(out StoreCommit? commit))
+        {
+            commit.Changes.ToList().ForEach(change => core.Note(change, Now));
+        }
+        return core;
     }
 
     // The agents of all nodes that can be reached.

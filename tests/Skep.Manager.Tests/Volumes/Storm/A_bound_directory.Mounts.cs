@@ -1,3 +1,4 @@
+using Skep.Manager.Orchestration;
 using Skep.Manager.Tests.Stacks;
 using Skep.Specs;
 using Skep.Specs.Labels;
@@ -28,8 +29,8 @@ public sealed partial class A_bound_directory
     });
 
     [Theory]
-    [InlineData(null, "To start with an empty directory instead, create /srv/files")]
-    [InlineData(0L, "To start with what is there now instead, update the time of /srv/files with touch")]
+    [InlineData(null, "To start with an empty directory instead, create /srv/files, and the file .skep-accept in it")]
+    [InlineData(0L, "To start with what is there now instead, create the file .skep-accept in /srv/files")]
     public Task It_starts_without_the_disk_as_advised_and_does_not_wait_again(long? hidden, string advice) => RunAsync(() =>
     {
         _ = RemoveAndBootWithoutDisk(hidden);
@@ -38,7 +39,7 @@ public sealed partial class A_bound_directory
         Assert.Contains(advice, AdviceFor("uploads"), StringComparison.Ordinal);
 
         Acknowledged[StormStack.FilesPath] = 0;
-        Agents["n3"].Engine.Touch(StormStack.Directory);
+        Agents["n3"].Engine.CreateAcceptFile(StormStack.Directory);
 
         RunUntilWritten(StormStack.FilesPath);
         Agents["n3"].Engine.KillAll();
@@ -46,11 +47,30 @@ public sealed partial class A_bound_directory
     });
 
     [Fact]
+    public Task Files_that_appear_beneath_the_mount_do_not_end_the_wait() => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        Run(3);
+        Action mount = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory);
+        Run(10);
+        Assert.Contains("is missing on node n3", Assert.Single(Problems), StringComparison.Ordinal);
+
+        Disks.Data[("n3", StormStack.Directory)] = 1;
+        Run(10);
+
+        Assert.Contains(NotMounted, AdviceFor("uploads"), StringComparison.Ordinal);
+        Assert.Empty(Containers);
+        mount();
+        RunUntilWritten(StormStack.FilesPath);
+        Assert.Empty(Problems);
+    });
+
+    [Fact]
     public Task A_disk_that_returns_does_not_silently_hide_what_was_written_without_it() => RunAsync(() =>
     {
         Action mount = RemoveAndBootWithoutDisk(hidden: 0);
         Acknowledged[StormStack.FilesPath] = 0;
-        Agents["n3"].Engine.Touch(StormStack.Directory);
+        Agents["n3"].Engine.CreateAcceptFile(StormStack.Directory);
         Deploy([BindOn("n3", "uploads")], prune: true);
 
         Agents["n3"].Engine.KillAll();
@@ -59,7 +79,7 @@ public sealed partial class A_bound_directory
 
         Assert.Contains("the file system at /srv on n3 hides the directory /srv/files", AdviceFor("uploads"), StringComparison.Ordinal);
         Disks.Data[("n3", StormStack.Directory)] = Acknowledged[StormStack.FilesPath];
-        Agents["n3"].Engine.Touch(StormStack.Directory);
+        Agents["n3"].Engine.CreateAcceptFile(StormStack.Directory);
         RunUntilWritten(StormStack.FilesPath);
     });
 
@@ -71,7 +91,7 @@ public sealed partial class A_bound_directory
         Cluster.Drain("n1");
         Cluster.Drain("n2");
         Agents["n3"].Engine.IsNetworkMount = true;
-        Agents["n3"].Engine.Touch(StormStack.Directory);
+        Agents["n3"].Engine.CreateDirectory(StormStack.Directory);
         Deploy([BindOn(label, "uploads")]);
 
         Action mount = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden: 0);
@@ -137,7 +157,7 @@ public sealed partial class A_bound_directory
     {
         Cluster.Drain("n1");
         Cluster.Drain("n2");
-        Agents["n3"].Engine.Touch(StormStack.Directory);
+        Agents["n3"].Engine.CreateDirectory(StormStack.Directory);
         Deploy([_file.WithBind.With(static spec => spec.Annotations.Labels["skep.volumes"] = "per-node")]);
         RunUntilWritten(StormStack.FilesPath);
 
@@ -148,6 +168,45 @@ public sealed partial class A_bound_directory
         Assert.Empty(Containers);
         mount();
         RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task Its_successor_goes_to_another_node_that_has_the_directory() => RunAsync(() =>
+    {
+        Cluster.StartLastingScheduler();
+        Cluster.Drain("n1");
+        Array.ForEach(["n2", "n3"], node => Agents[node].Engine.CreateDirectory(StormStack.Directory));
+        Deploy([_file.WithBind.With(static spec => spec.Annotations.Labels["skep.volumes"] = "per-node")]);
+        string first = NodeOfTask("uploads");
+
+        Acknowledged[StormStack.FilesPath] = 0;
+        _ = Agents[first].Engine.BootWithoutDisk(StormStack.Directory);
+        Run(20);
+
+        Assert.Single(Containers);
+        Assert.NotEqual(first, NodeOfTask("uploads"));
+    });
+
+    [Fact]
+    public Task Replicas_that_all_wait_for_a_mount_do_not_keep_writing_to_the_store() => RunAsync(() =>
+    {
+        Cluster.Drain("n1");
+        Cluster.Drain("n2");
+        Agents["n3"].Engine.CreateDirectory(StormStack.Directory);
+        Deploy([_file.WithBind.With(static spec => spec.Annotations.Labels["skep.volumes"] = "per-node")]);
+        _ = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden: 0);
+        Change("uploads", static spec => spec.Replicated.Replicas = 3);
+        Run(15);
+
+        HashSet<string> recorded = [];
+        for (int second = 0; second < 30; second++)
+        {
+            Run(1);
+            recorded.Add(Cluster.Store.Read(view => ServiceData.Stored.Find(view, IdOf("uploads"))!.WaitingTaskId));
+        }
+
+        Assert.Single(recorded);
+        Assert.Contains(NotMounted, AdviceFor("uploads"), StringComparison.Ordinal);
     });
 
     [Fact]
@@ -218,7 +277,7 @@ public sealed partial class A_bound_directory
     {
         Cluster.Drain("n1");
         Cluster.Drain("n2");
-        Agents["n3"].Engine.Touch(StormStack.Directory);
+        Agents["n3"].Engine.CreateDirectory(StormStack.Directory);
         Deploy([_file.WithBind.With(static spec => spec.Annotations.Labels["skep.volumes"] = "per-node")]);
 
         Action mount = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden: 0);

@@ -114,10 +114,14 @@ internal sealed class SimulatedContainer(SimulatedEngine engine, SwarmTask task)
     private void Create()
     {
         IList<Mount> mounts = task.Spec.Container.Mounts;
-        if (Image == "missing"
-            || mounts.Any(m => m.Type == Mount.Types.Type.Bind && !engine.Disks.Data.ContainsKey((engine.Node, m.Source))))
+        if (Image == "missing")
         {
-            throw new TaskRejectedException("no such image or path");
+            throw new TaskRejectedException("no such image");
+        }
+        IEnumerable<Mount> binds = mounts.Where(static mount => mount.Type == Mount.Types.Type.Bind);
+        if (binds.FirstOrDefault(mount => !engine.Disks.Data.ContainsKey((engine.Node, mount.Source))) is { } bind)
+        {
+            throw new TaskRejectedException($"bind source path does not exist: {bind.Source}");
         }
         Mounts.AddRange(mounts.Select(static mount => (mount.Target, mount.Source, !mount.Readonly)));
         if (Image.StartsWith("cache", StringComparison.Ordinal) && !ImageVolumes.MountsPath(task.Spec, ImagePath))

@@ -12,7 +12,7 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
 {
     private const string DiskMountPoint = "/srv";
 
-    private readonly HashSet<string> _untouched = [];
+    private readonly Dictionary<string, Timestamp> _acceptFiles = [];
     private string _mountPoint = DiskMountPoint;
     private volatile Action? _onChange;
 
@@ -58,21 +58,21 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
         if (hidden is { } writes)
         {
             disks.Data[(node, path)] = writes;
-            _untouched.Add(path);
         }
         return () =>
         {
             restoreFiles();
             _mountPoint = DiskMountPoint;
-            _untouched.Add(path);
         };
     }
 
-    /// <summary>Creates a directory, or updates its time.</summary>
-    public void Touch(string path)
+    public void CreateDirectory(string path) => disks.Data.TryAdd((node, path), 0);
+
+    /// <summary>What a person does to continue with the directory that is at a path now.</summary>
+    public void CreateAcceptFile(string path)
     {
-        disks.Data.TryAdd((node, path), 0);
-        _untouched.Remove(path);
+        CreateDirectory(path);
+        _acceptFiles[path] = time.GetUtcNow().ToTimestamp();
     }
 
     public BindSource InspectPath(string path) => disks.Data.TryGetValue((node, path), out long writes)
@@ -84,7 +84,7 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
             Inode = _mountPoint == DiskMountPoint ? 1UL : 2UL,
             ForeignWriter = ForeignWriter,
             ModifiedAt = new() { Seconds = disks.ModifiedAt((node, path)) },
-            ChangedAt = _untouched.Contains(path) ? new() : time.GetUtcNow().ToTimestamp(),
+            AcceptedAt = _acceptFiles.GetValueOrDefault(path),
             MountPoint = _mountPoint,
         }
         : new() { Path = path, Kind = BindSource.Types.Kind.Missing, MountPoint = _mountPoint };
@@ -104,7 +104,9 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
         thread.RunAsync(() => paths.Select(InspectPath).ToList());
 
     // The agent's next request is served after this one.
-    public void CreatePath(string path) => _ = thread.RunAsync(() => Touch(path));
+    public void CreatePath(string path) => _ = thread.RunAsync(() => CreateDirectory(path));
+
+    public void DeleteAcceptFile(string path) => _ = thread.RunAsync(() => _acceptFiles.Remove(path));
 
     public Task WatchAsync(Action onChange, CancellationToken ct)
     {

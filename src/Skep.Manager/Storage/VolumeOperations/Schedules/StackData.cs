@@ -62,6 +62,14 @@ internal sealed class StackData(IStoreView view, IEnumerable<Service> services, 
         : view.TasksByService(service.Id).Where(static task => task.IsWanted()).Select(static task => task.Slot)
             .Union(NamedVolumes.SlotsWithOwnVolumes(service.Spec)).Select(slot => LocalVolumes.NextTask(service, slot));
 
+    // Such as a migration that has run beside its database.
+    private bool IsJobInDirectory(Service service, string path)
+    {
+        List<string> nodeIds = [.. view.TasksByService(service.Id).Select(static task => task.NodeId).Distinct()];
+        return service.Spec.IsJob() && nodeIds is [var nodeId]
+            && Directories.Exists(directory => directory.NodeId == nodeId && HostBinds.IsWithin(path, directory.Path));
+    }
+
     private IEnumerable<string> GapsOf(Service service)
     {
         if (SkepLabels.Of(service).HasPerNodeVolumes)
@@ -69,7 +77,9 @@ internal sealed class StackData(IStoreView view, IEnumerable<Service> services, 
             return [];
         }
         string name = service.Spec.Annotations.Name;
-        IEnumerable<string> unpinned = HostBinds.NodeOf(service.Spec) is null ? HostBinds.PathsOf(service.Spec.Task) : [];
+        IEnumerable<string> unpinned = HostBinds.NodeOf(service.Spec) is null
+            ? HostBinds.PathsOf(service.Spec.Task).Where(path => !IsJobInDirectory(service, path))
+            : [];
         IEnumerable<string> onEachNode = NamedVolumes.WrittenBy(service.Spec).Select(static mount => mount.Volume).Except(Pinning);
         IEnumerable<string> remote = (service.Spec.Task?.Container?.Mounts ?? [])
             .Where(static m => m is { Type: Mount.Types.Type.Volume, Source.Length: > 0, Readonly: false } && !NamedVolumes.IsLocal(m))

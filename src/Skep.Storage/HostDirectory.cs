@@ -13,6 +13,7 @@ public static class HostDirectory
     public const string AcceptFile = ".skep-accept";
 
     private const int MaxEntries = 1_000;
+    private const UnixFileMode NoMode = (UnixFileMode)(-1);
 
     private static readonly EnumerationOptions Recursive = new() { RecurseSubdirectories = true, AttributesToSkip = 0 };
 
@@ -28,11 +29,8 @@ public static class HostDirectory
     /// <exception cref="UnauthorizedAccessException">swarmd may not read it.</exception>
     public static BindSource Inspect(string path)
     {
-        string existing = path;
-        while (!Path.Exists(existing))
-        {
-            existing = Path.GetDirectoryName(existing) ?? "/";
-        }
+        string nearest = NearestEntry(path);
+        string existing = IsBrokenLink(nearest) ? Path.GetDirectoryName(nearest)! : nearest;
         if (!Directory.Exists(existing))
         {
             return new() { Path = path, Kind = Kind.Other };
@@ -75,6 +73,14 @@ public static class HostDirectory
         using Inode directory = Inode.OpenRoot(path), parent = Inode.OpenRoot(Path.GetDirectoryName(path) ?? "/");
         return directory.Status.FileSystem != parent.Status.FileSystem;
     }
+
+    /// <summary>Whether a path ends at a symbolic link whose target is missing, such as one to a disk that is not mounted.</summary>
+    public static bool HasBrokenLink(string path) => IsBrokenLink(NearestEntry(path));
+
+    private static string NearestEntry(string path) => Path.Exists(path) ? path : NearestEntry(Path.GetDirectoryName(path) ?? "/");
+
+    // Unlike Exists, the mode is that of the link's target.
+    private static bool IsBrokenLink(string entry) => new FileInfo(entry) is { LinkTarget: not null, UnixFileMode: NoMode };
 
     private static Timestamp? BirthTimeOf(InodeStatus status) =>
         (status.Fields & InodeStatus.BirthTime) != 0 ? new() { Seconds = status.BornSeconds, Nanos = (int)status.BornNanos } : null;

@@ -4,24 +4,40 @@ namespace Skep.Agent.Executors;
 
 /// <summary>One line of <c>/proc/PID/mountinfo</c>.</summary>
 /// <param name="Root">The directory of the file system that is mounted.</param>
-internal sealed record MountEntry(string Root, string Point, string Type, string[] Options);
+internal sealed record MountEntry(string Id, string ParentId, string Root, string Point, string Type, string[] Options);
 
 /// <summary>Reads the mounts of a process; see proc_pid_mountinfo(5).</summary>
 internal static partial class MountTable
 {
     public static IEnumerable<MountEntry> Of(long pid) => File.ReadLines($"/proc/{pid}/mountinfo").Select(Parse);
 
-    /// <summary>This process's nearest mount at or above a path without links. Null in a chroot that is not itself a mount.</summary>
-    public static MountEntry? Above(string path) => File.ReadLines("/proc/self/mountinfo").Select(Parse)
-        .Where(mount => Specs.HostBinds.IsWithin(path, mount.Point.TrimEnd('/')))
-        .OrderBy(static mount => mount.Point.Length)
-        .LastOrDefault(); // a later mount hides an earlier one at the same point
+    /// <summary>This process's mount that has a path without links. Null in a chroot that is not itself a mount.</summary>
+    public static MountEntry? Above(string path) => Above(path, File.ReadLines("/proc/self/mountinfo"));
+
+    /// <summary>Descends as the kernel does, because the table also lists the mounts that later ones hide.</summary>
+    public static MountEntry? Above(string path, IEnumerable<string> lines)
+    {
+        List<MountEntry> above = [.. lines.Select(Parse).Where(mount => Specs.HostBinds.IsWithin(path, mount.Point.TrimEnd('/')))];
+        MountEntry? found = null;
+        MountEntry? next = Outermost(above.Where(mount => !above.Exists(parent => IsChild(mount, parent))));
+        while (next is { } current)
+        {
+            found = current;
+            next = Outermost(above.Where(mount => IsChild(mount, current)));
+        }
+        return found;
+
+        static bool IsChild(MountEntry mount, MountEntry parent) => mount.ParentId == parent.Id && mount.Id != parent.Id;
+
+        static MountEntry? Outermost(IEnumerable<MountEntry> mounts) => mounts.MinBy(static mount => mount.Point.Length);
+    }
 
     // 36 35 98:0 /root /mount/point options … - type source options
     private static MountEntry Parse(string line)
     {
         string[] fields = line.Split(' ');
-        return new(Unescape(fields[3]), Unescape(fields[4]), fields[Array.IndexOf(fields, "-") + 1], fields[5].Split(','));
+        string type = fields[Array.IndexOf(fields, "-") + 1];
+        return new(fields[0], fields[1], Unescape(fields[3]), Unescape(fields[4]), type, fields[5].Split(','));
     }
 
     private static string Unescape(string path) =>

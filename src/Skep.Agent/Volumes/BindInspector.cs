@@ -17,10 +17,10 @@ internal sealed class BindInspector(IVolumeDirectories volumes, DirectoryUses us
             {
                 source.FormerMountPoint = FormerMountPointOf(source, await DescribeAsync(nested, ct));
             }
-            if (source.FormerMountPoint.Length > 0 && MountRule.IsAccepted(source, time.GetUtcNow()))
+            if (MountRule.HasCurrentAcceptFile(source, time.GetUtcNow()))
             {
                 await AcceptAsync(source);
-                source.FormerMountPoint = "";
+                (source.FormerMountPoint, source.IsAccepted) = ("", true);
             }
             if (source.AcceptedAt is not null)
             {
@@ -30,30 +30,24 @@ internal sealed class BindInspector(IVolumeDirectories volumes, DirectoryUses us
         return found;
     }
 
-    /// <summary>Accepts the present mounts of the paths, for a service that starts over.</summary>
+    /// <summary>The directory, or a used path on a disk inside it, if its mount is wrong.</summary>
+    public async Task<BindSource?> FindWrongMountAsync(string directory, CancellationToken ct) =>
+        (await InspectAsync([directory, .. uses.FindOnInnerMounts(directory)], ct)).Find(static found => found.FormerMountPoint.Length > 0);
+
+    /// <summary>Accepts what is at the paths now, for a service that starts over.</summary>
     public async Task AcceptAsync(IEnumerable<string> paths, CancellationToken ct)
     {
-        foreach (BindSource source in await InspectAsync(paths, ct))
+        foreach (BindSource source in await DescribeAsync(paths, ct))
         {
-            if (source.FormerMountPoint.Length > 0)
-            {
-                await AcceptAsync(source);
-            }
+            await AcceptAsync(source);
         }
     }
 
-    /// <summary>Accepts the present mount of a directory whose files were all just restored, and so of the directories inside it.</summary>
-    /// <returns>The mount point of its last use, or null if that has not changed.</returns>
-    public async Task<string?> AcceptRestoredAsync(string path, CancellationToken ct)
+    /// <summary>Accepts a directory whose files were all just restored, and so the directories inside it.</summary>
+    public async Task AcceptRestoredAsync(string directory, CancellationToken ct)
     {
-        BindSource restored = (await InspectAsync([path], ct))[0];
-        if (restored.FormerMountPoint.Length == 0)
-        {
-            return null;
-        }
-        await uses.ForgetMountsAsync(path, restored.FormerMountPoint);
-        await AcceptAsync(restored);
-        return restored.FormerMountPoint;
+        await uses.ForgetMountsAsync(directory);
+        await AcceptAsync([directory], ct);
     }
 
     // A path that leads to the same file system as a wrong one inside or around it is wrong too.
@@ -65,8 +59,8 @@ internal sealed class BindInspector(IVolumeDirectories volumes, DirectoryUses us
 
     private Task AcceptAsync(BindSource source)
     {
-        VolumeLog.MountAccepted(logger, source.Path, source.MountPoint, source.FormerMountPoint);
-        return uses.AcceptMountAsync(source);
+        VolumeLog.Accepted(logger, source.Path, source.MountPoint);
+        return uses.AcceptAsync(source);
     }
 
     // Some programs, such as PostgreSQL, initialize only an empty directory.

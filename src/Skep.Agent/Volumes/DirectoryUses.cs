@@ -41,9 +41,26 @@ internal sealed class DirectoryUses
     public Timestamp? LastUseOf(string path) => _uses.GetValueOrDefault(path)?.UsedAt;
 
     /// <summary>What was found at a path, with what its last use adds to that.</summary>
-    public BindSource Describe(BindSource found) => _uses.TryGetValue(found.Path, out BindSource? use)
-        ? new(found) { UsedAt = use.UsedAt, FormerMountPoint = MountRule.HasChanged(found, use) ? use.MountPoint : "" }
-        : found;
+    public BindSource Describe(BindSource found)
+    {
+        if (!_uses.TryGetValue(found.Path, out BindSource? use))
+        {
+            return found;
+        }
+        bool hasChanged = MountRule.HasChanged(found, use);
+        return new(found)
+        {
+            UsedAt = use.UsedAt,
+            FormerMountPoint = hasChanged ? use.MountPoint : "",
+            IsAccepted = use.IsAccepted && !hasChanged && found.Inode == use.Inode,
+        };
+    }
+
+    /// <summary>The used paths in a directory that were on a file system that is mounted inside it.</summary>
+    public IEnumerable<string> FindOnInnerMounts(string directory) =>
+        from use in _uses.Values
+        where HostBinds.IsWithin(use.Path, directory) && HostBinds.IsWithin(use.MountPoint, directory) && use.MountPoint != directory
+        select use.Path;
 
     /// <summary>
     /// The paths that stand in for one whose mount is not recorded: the nearest used one around it, and the last used one inside it.
@@ -83,16 +100,15 @@ internal sealed class DirectoryUses
     /// <summary>Adds the uses of the directories that have none recorded.</summary>
     public Task AddMissedAsync(IEnumerable<BindSource> uses) => WriteAsync([.. uses.Where(use => LastUseOf(use.Path) is null)]);
 
-    /// <summary>Makes the present mount of a directory the expected one. That is no use, because no task may follow.</summary>
-    public Task AcceptMountAsync(BindSource found) => WriteAsync([UseOf(found, LastUseOf(found.Path))]);
+    /// <summary>Makes the present directory the expected one. That is no use, because no task may follow.</summary>
+    public Task AcceptAsync(BindSource found) => WriteAsync([new(UseOf(found, LastUseOf(found.Path))) { IsAccepted = true }]);
 
-    /// <summary>Forgets that the paths in a directory were on a mount.</summary>
-    public Task ForgetMountsAsync(string directory, string mountPoint) => WriteAsync(
-    [
-        .. from use in _uses.Values
-           where HostBinds.IsWithin(use.Path, directory) && use.MountPoint == mountPoint
-           select new BindSource { Path = use.Path, UsedAt = use.UsedAt },
-    ]);
+    /// <summary>Forgets on which mounts the paths in a directory were.</summary>
+    public Task ForgetMountsAsync(string directory)
+    {
+        IEnumerable<BindSource> inside = _uses.Values.Where(use => HostBinds.IsWithin(use.Path, directory));
+        return WriteAsync([.. inside.Select(static use => new BindSource { Path = use.Path, UsedAt = use.UsedAt })]);
+    }
 
     /// <summary>Repeats a write that has failed, as on a full disk.</summary>
     public Task SaveAsync() => WriteAsync([]);

@@ -16,11 +16,11 @@ internal static class MountRule
         {
             return false;
         }
-        return found.MountPoint != use.MountPoint || IsEarlierDisk(found, use);
+        return found.MountPoint != use.MountPoint || IsOtherDisk(found, use);
     }
 
-    /// <summary>Whether a person has asked for the directory as it is. An older request may be in a copy that a mount has hidden.</summary>
-    public static bool IsAccepted(BindSource found, DateTimeOffset now)
+    /// <summary>A file from before the last use does not count, because it may be in a copy that a mount has hidden since.</summary>
+    public static bool HasCurrentAcceptFile(BindSource found, DateTimeOffset now)
     {
         if (found.AcceptedAt is null)
         {
@@ -35,13 +35,15 @@ internal static class MountRule
     private static bool IsSameDirectory(BindSource a, BindSource b) =>
         a.CreatedAt is not null && a.CreatedAt.Equals(b.CreatedAt) && a.Inode == b.Inode;
 
-    // A file system that was made after the last use is a replacement, such as a cloud instance's local disk after a stop.
-    private static bool IsEarlierDisk(BindSource found, BindSource use)
+    private static bool IsOtherDisk(BindSource found, BindSource use)
     {
         if (found.MountCreatedAt is not { } createdAt || use.MountCreatedAt is null || createdAt.Equals(use.MountCreatedAt))
         {
             return false;
         }
-        return use.UsedAt is null || createdAt <= use.UsedAt;
+
+        // A cloud instance's local disk is like that after each stop.
+        bool isNewAndEmpty = use.UsedAt is not null && createdAt > use.UsedAt && !found.HasData;
+        return !isNewAndEmpty;
     }
 }

@@ -25,9 +25,9 @@ internal static partial class VolumeLog
     [LoggerMessage(8946, LogLevel.Warning, "cannot read {Path}, so the node forgets which host directories tasks have used: {Reason}")]
     public static partial void UsesNotRead(ILogger logger, string path, string reason);
 
-    [LoggerMessage(8947, LogLevel.Warning, "directory {Path} is accepted on the file system at {MountPoint}; it was on that at {Former}")]
-    public static partial void MountAccepted(ILogger logger, string path, string mountPoint, string former);
+    [LoggerMessage(8947, LogLevel.Information, "directory {Path} is accepted as it is now, on the file system at {MountPoint}")]
+    public static partial void Accepted(ILogger logger, string path, string mountPoint);
 
-    [LoggerMessage(8948, LogLevel.Warning, "cannot delete the file that accepts the mount of directory {Path}: {Reason}")]
+    [LoggerMessage(8948, LogLevel.Warning, "cannot delete the file that accepts directory {Path}: {Reason}")]
     public static partial void AcceptFileNotDeleted(ILogger logger, string path, string reason);
 }

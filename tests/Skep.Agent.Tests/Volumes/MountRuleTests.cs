@@ -17,6 +17,7 @@ public sealed class MountRuleTests
     [InlineData("/", 1, 40)] // some program has created the directory there
     [InlineData("/", 10, 5)] // an installer has made both file systems within a second
     [InlineData("/srv/disk", 2, 5)] // an earlier disk
+    [InlineData("/srv/disk", 35, 40)] // a spare disk that has got a copy while the task ran
     [InlineData("/srv/disk/a", 35, 35)] // a disk that hides it
     [InlineData("/mnt", 35, 40)] // a link to a copy
     public void Another_file_system_is_a_change(string mountPoint, int mountCreatedAt, int createdAt) =>
@@ -25,11 +26,20 @@ public sealed class MountRuleTests
     [Theory]
     [InlineData("/srv/disk", 10, 20)]
     [InlineData("/srv/disk", 10, 40)] // the directory was replaced
-    [InlineData("/srv/disk", 35, 40)] // the disk was replaced by a new one
     [InlineData("/mnt", 10, 20)] // a link to the disk's new place
     [InlineData("", 0, 5)] // the mounts cannot be read
-    public void The_same_file_system_and_its_replacement_are_not(string mountPoint, int mountCreatedAt, int createdAt) =>
+    public void The_same_file_system_is_not(string mountPoint, int mountCreatedAt, int createdAt) =>
         Assert.False(MountRule.HasChanged(Directory(mountPoint, mountCreatedAt, createdAt), Use));
+
+    [Theory]
+    [InlineData(35, false)]
+    [InlineData(2, true)]
+    public void An_empty_directory_at_the_same_mount_point_is_no_change_if_its_disk_is_new(int mountCreatedAt, bool hasChanged)
+    {
+        var empty = new BindSource(Directory("/srv/disk", mountCreatedAt, createdAt: 40)) { HasData = false };
+
+        Assert.Equal(hasChanged, MountRule.HasChanged(empty, Use));
+    }
 
     [Theory]
     [InlineData("/", true)]
@@ -49,13 +59,14 @@ public sealed class MountRuleTests
     {
         var found = new BindSource { UsedAt = Use.UsedAt, AcceptedAt = new() { Seconds = acceptedAt } };
 
-        Assert.Equal(isAccepted, MountRule.IsAccepted(found, DateTimeOffset.FromUnixTimeSeconds(now)));
+        Assert.Equal(isAccepted, MountRule.HasCurrentAcceptFile(found, DateTimeOffset.FromUnixTimeSeconds(now)));
     }
 
     private static BindSource Directory(string mountPoint, int mountCreatedAt, int createdAt) => new()
     {
         Path = "/srv/disk/a",
         Kind = Kind.Directory,
+        HasData = true,
         CreatedAt = new() { Seconds = createdAt },
         MountPoint = mountPoint,
         MountCreatedAt = new() { Seconds = mountCreatedAt },

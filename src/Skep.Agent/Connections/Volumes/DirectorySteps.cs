@@ -27,6 +27,10 @@ internal sealed class DirectorySteps(string path)
                 $"{Name} is a file, a mount point or not on a local disk, and cannot be replaced; restore the stack with --as, and copy "
                 + "the files from its volume");
         }
+        if (HostDirectory.HasBrokenLink(path))
+        {
+            throw new IOException($"{Name} has a symbolic link whose target is missing; mount its disk, or remove the link");
+        }
         if (!mayReplace && HostDirectory.Inspect(path).HasData)
         {
             throw new IOException($"the directory {Name} has files: add --replace, which keeps them under another name");

@@ -26,6 +26,8 @@ internal sealed class VolumeSteps(
 
     private IVolumeDirectories Engine => volumes ?? throw new IOException("this node has no container engine");
 
+    private BindInspector Binds => binds ?? throw new IOException("this node has no container engine");
+
     private VolumeDirectory Staged => _staged ?? throw new InvalidOperationException("nothing is staged");
 
     public Task<VolumeStepResult> RunAsync(VolumeStep step, Stream input, Stream output, CancellationToken ct) => step.Action switch
@@ -130,8 +132,7 @@ internal sealed class VolumeSteps(
         {
             return;
         }
-        BindSource found = (await binds.InspectAsync([_directory.Path], ct))[0];
-        if (found.FormerMountPoint.Length > 0)
+        if (await binds.FindWrongMountAsync(_directory.Path, ct) is { } found)
         {
             throw new IOException(
                 $"{UserText.Short(found.Path)} is not the directory that a task has last used, which was on the file system at "
@@ -214,12 +215,13 @@ internal sealed class VolumeSteps(
         {
             result.Warnings.Add($"the earlier files are kept in {replaced}");
         }
-        if (binds is not null && await binds.AcceptRestoredAsync(directory.Path, ct) is { } former)
+        if (await Binds.FindWrongMountAsync(directory.Path, ct) is { } moved)
         {
             result.Warnings.Add(
-                $"{UserText.Short(directory.Path)} is restored to another file system than the one at {UserText.Short(former)}, on which "
-                + "a task has last used it. That one may have newer files");
+                $"{UserText.Short(moved.Path)} is restored to another file system than the one at "
+                + $"{UserText.Short(moved.FormerMountPoint)}, on which a task has last used it. That one may have newer files");
         }
+        await Binds.AcceptRestoredAsync(directory.Path, ct);
         return result;
     }
 

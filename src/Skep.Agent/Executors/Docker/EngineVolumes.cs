@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
+using Skep.Api;
 using Skep.Linux;
 using Skep.Specs;
 using Skep.Specs.Stacks;
@@ -70,8 +71,8 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         List<BindSource> found = [];
         foreach (string path in paths)
         {
-            BindSource? inspected = isVisible ? await services.Disks.RunAsync(path, () => InspectPath(path), ct) : null;
-            found.Add(inspected ?? new() { Path = path });
+            BindSource? inspected = isVisible ? await services.Disks.RunAsync(path, () => InspectPath(path), ct) : new() { Path = path };
+            found.Add(inspected ?? throw new TaskTemporaryException($"the file system of {UserText.Short(path)} does not respond"));
         }
         if (found.Exists(static source => source.HasData || source.Kind == BindSource.Types.Kind.Other))
         {

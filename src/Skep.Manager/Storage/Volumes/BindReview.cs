@@ -78,8 +78,9 @@ internal sealed class BindReview
             return instructions.WaitReason.Length > 0;
         }
 
-        // Whoever starts over because a directory is missing has given up its mount too.
+        // Whoever starts over because a directory is missing has given up its mount too, but has not chosen an old copy.
         bool givesUpMounts = StartsOver && ServiceData.Of(tx, _service).MissingPath.Length > 0;
+        List<BindSource> givenUp = _local.FindAll(source => givesUpMounts && source.HasWrongMount() && !source.HasData);
         string? nodeId = PinnedNodeId;
         if (nodeId is null)
         {
@@ -96,7 +97,7 @@ internal sealed class BindReview
             }
 
             // It may be a network file system, which pins nothing once it is mounted.
-            string? wrongMount = givesUpMounts ? null : WhyWaitForMount(_local);
+            string? wrongMount = WhyWaitForMount(_local.Except(givenUp));
             if (wrongMount is not null && nodeId == _node.Id && DirectoriesKnownOn(tx, nodeId).Count == 0)
             {
                 instructions.WaitReason = wrongMount;
@@ -126,7 +127,7 @@ internal sealed class BindReview
             instructions.WaitReason = "waiting for its replacement, because its directory is on another node";
             return false;
         }
-        return WriteOnOwnNode(tx, search, givesUpMounts, instructions);
+        return WriteOnOwnNode(tx, search, givenUp, instructions);
     }
 
     private static IEnumerable<StoredServiceData> DataOfServicesOn(IStoreView view, string nodeId) =>
@@ -136,9 +137,10 @@ internal sealed class BindReview
 
     // An application may empty its directory. An empty one that is also another one is a mount point without its disk.
     private static bool IsMissing(BindSource source, IDictionary<string, ulong> known) =>
-        known.TryGetValue(source.Path, out ulong inode) && !source.HasData && (source.Kind == Kind.Missing || source.Inode != inode);
+        known.TryGetValue(source.Path, out ulong inode) && !source.HasData
+        && (source.Kind == Kind.Missing || (source.Inode != inode && !source.IsAccepted));
 
-    private bool WriteOnOwnNode(WriteTransaction tx, BindSearch search, bool givesUpMounts, VolumeInstructions instructions)
+    private bool WriteOnOwnNode(WriteTransaction tx, BindSearch search, List<BindSource> givenUp, VolumeInstructions instructions)
     {
         // A service whose spec names the node from the start has not been through Pin.
         Dictionary<string, ulong> own = new(ServiceData.Of(tx, _service).Directories);
@@ -146,7 +148,7 @@ internal sealed class BindReview
 
         // For data that is missing, Check has the advice.
         bool lacksData = _local.Exists(source => IsMissing(source, known));
-        string? wrongMount = givesUpMounts || lacksData ? null : WhyWaitForMount(_local);
+        string? wrongMount = lacksData ? null : WhyWaitForMount(_local.Except(givenUp));
         if (wrongMount is not null)
         {
             // The status would show that fault instead of this one.
@@ -168,10 +170,7 @@ internal sealed class BindReview
             found.RivalNodeIds.Clear();
             Check(found, instructions);
         });
-        if (givesUpMounts)
-        {
-            instructions.AcceptPaths.Add(_local.Where(BindSources.HasWrongMount).Select(static source => source.Path));
-        }
+        instructions.AcceptPaths.Add(givenUp.Select(static source => source.Path));
         return false;
     }
 

@@ -30,7 +30,7 @@ internal static class BindSources
         }
         if (HostBinds.IsWithin(now, before) && HostBinds.IsWithin(source.Path, now))
         {
-            return $"the file system at {UserText.Short(now)} on {name} hides the directory {path} that a task has last used. Unmount it";
+            return $"the file system at {UserText.Short(now)} on {name} hides the directory {path} that was last in use. Unmount it";
         }
 
         // The path has a symbolic link, or had one.

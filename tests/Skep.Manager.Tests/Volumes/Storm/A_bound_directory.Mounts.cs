@@ -273,6 +273,37 @@ public sealed partial class A_bound_directory
     });
 
     [Fact]
+    public Task It_also_starts_on_an_empty_directory_that_a_person_has_accepted() => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        _ = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden: 0);
+        Run(10);
+
+        Acknowledged[StormStack.FilesPath] = 0;
+        Agents["n3"].Engine.CreateAcceptFile(StormStack.Directory);
+
+        RunUntilWritten(StormStack.FilesPath);
+        Assert.Empty(Problems);
+    });
+
+    [Fact]
+    public Task Starting_over_does_not_accept_an_old_copy() => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        Cluster.Drain("n1");
+        Cluster.Drain("n2");
+        _ = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory);
+        Run(10);
+
+        Disks.Data[("n3", StormStack.Directory)] = 1;
+        Change("uploads", static spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = SkepLabels.AnyNode);
+        Run(10);
+
+        Assert.Contains(NotMounted, AdviceFor("uploads"), StringComparison.Ordinal);
+        Assert.Empty(Containers);
+    });
+
+    [Fact]
     public Task A_service_that_is_not_pinned_waits_for_the_mount_too() => RunAsync(() =>
     {
         Cluster.Drain("n1");

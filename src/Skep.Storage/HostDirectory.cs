@@ -1,5 +1,6 @@
 using System.IO.Enumeration;
 using Google.Protobuf.WellKnownTypes;
+using Skep.Api;
 using Skep.Storage.Trees;
 using Skep.V1;
 using Kind = Skep.V1.BindSource.Types.Kind;
@@ -9,9 +10,6 @@ namespace Skep.Storage;
 /// <summary>Looks at the source of a bind mount.</summary>
 public static class HostDirectory
 {
-    /// <summary>The file with which a person accepts a directory that is not on the file system of its last use.</summary>
-    public const string AcceptFile = ".skep-accept";
-
     private const int MaxEntries = 1_000;
     private const UnixFileMode NoMode = (UnixFileMode)(-1);
 
@@ -45,7 +43,7 @@ public static class HostDirectory
         {
             return new() { Path = path, Kind = Kind.Missing };
         }
-        var acceptFile = new FileInfo(Path.Combine(path, AcceptFile));
+        var acceptFile = new FileInfo(Path.Combine(path, AcceptFile.Name));
         return new()
         {
             Path = path,
@@ -57,7 +55,7 @@ public static class HostDirectory
             AcceptedAt = acceptFile.Exists ? acceptFile.LastWriteTimeUtc.ToTimestamp() : null,
         };
 
-        static bool IsData(string? name) => name is not ("lost+found" or AcceptFile);
+        static bool IsData(string? name) => name is not ("lost+found" or AcceptFile.Name);
     }
 
     /// <summary>Null if the file system has no birth times. That of a file system's root is when it was made.</summary>
@@ -65,13 +63,6 @@ public static class HostDirectory
     {
         using var directory = Inode.OpenRoot(path);
         return BirthTimeOf(directory.Status);
-    }
-
-    /// <summary>Whether a directory is the root of a file system, and so cannot be renamed.</summary>
-    public static bool IsMountPoint(string path)
-    {
-        using Inode directory = Inode.OpenRoot(path), parent = Inode.OpenRoot(Path.GetDirectoryName(path) ?? "/");
-        return directory.Status.FileSystem != parent.Status.FileSystem;
     }
 
     /// <summary>Whether a path ends at a symbolic link whose target is missing, such as one to a disk that is not mounted.</summary>

@@ -24,7 +24,7 @@ public interface IVolumeDirectories
     /// <summary>Creates the source of a bind.</summary>
     void CreatePath(string path);
 
-    /// <summary>Deletes <see cref="HostDirectory.AcceptFile"/> from the source of a bind.</summary>
+    /// <summary>Deletes the <see cref="Api.AcceptFile"/> from the source of a bind.</summary>
     void DeleteAcceptFile(string path);
 
     /// <summary>Calls back at the start, and whenever a volume may have changed, until the engine closes the connection.</summary>

@@ -9,10 +9,16 @@ internal sealed record MountEntry(string Id, string ParentId, string Root, strin
 /// <summary>Reads the mounts of a process; see proc_pid_mountinfo(5).</summary>
 internal static partial class MountTable
 {
+    private const string OwnTable = "/proc/self/mountinfo";
+
     public static IEnumerable<MountEntry> Of(long pid) => File.ReadLines($"/proc/{pid}/mountinfo").Select(Parse);
 
+    /// <summary>One of this process's mounts at or inside a directory without links, or null.</summary>
+    public static MountEntry? Inside(string directory) =>
+        File.ReadLines(OwnTable).Select(Parse).FirstOrDefault(mount => Specs.HostBinds.IsWithin(mount.Point, directory));
+
     /// <summary>This process's mount that has a path without links. Null in a chroot that is not itself a mount.</summary>
-    public static MountEntry? Above(string path) => Above(path, File.ReadLines("/proc/self/mountinfo"));
+    public static MountEntry? Above(string path) => Above(path, File.ReadLines(OwnTable));
 
     /// <summary>Descends as the kernel does, because the table also lists the mounts that later ones hide.</summary>
     public static MountEntry? Above(string path, IEnumerable<string> lines)

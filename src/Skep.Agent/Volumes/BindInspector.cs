@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Skep.Agent.Executors;
+using Skep.Specs;
 using Skep.V1;
 
 namespace Skep.Agent.Volumes;
@@ -30,9 +31,15 @@ internal sealed class BindInspector(IVolumeDirectories volumes, DirectoryUses us
         return found;
     }
 
-    /// <summary>The directory, or a used path on a disk inside it, if its mount is wrong.</summary>
-    public async Task<BindSource?> FindWrongMountAsync(string directory, CancellationToken ct) =>
-        (await InspectAsync([directory, .. uses.FindOnInnerMounts(directory)], ct)).Find(static found => found.FormerMountPoint.Length > 0);
+    /// <summary>The directory if its mount is wrong, or else a used path for which a mount inside the directory is.</summary>
+    public async Task<BindSource?> FindWrongMountAsync(string directory, CancellationToken ct)
+    {
+        List<BindSource> found = await InspectAsync([directory, .. uses.FindInside(directory)], ct);
+        return found.Find(source => source.FormerMountPoint.Length > 0
+            && (source.Path == directory || IsInside(source.FormerMountPoint) || IsInside(source.MountPoint)));
+
+        bool IsInside(string mountPoint) => mountPoint != directory && HostBinds.IsWithin(mountPoint, directory);
+    }
 
     /// <summary>Accepts what is at the paths now, for a service that starts over.</summary>
     public async Task AcceptAsync(IEnumerable<string> paths, CancellationToken ct)

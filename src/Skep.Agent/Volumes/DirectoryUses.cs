@@ -18,6 +18,7 @@ internal sealed class DirectoryUses
 {
     public const int MaxPaths = 2_000;
 
+    private const int MaxPathsInside = 32;
     private const string FileName = "directories";
 
     private readonly ConcurrentDictionary<string, BindSource> _uses = new(StringComparer.Ordinal);
@@ -56,11 +57,10 @@ internal sealed class DirectoryUses
         };
     }
 
-    /// <summary>The used paths in a directory that were on a file system that is mounted inside it.</summary>
-    public IEnumerable<string> FindOnInnerMounts(string directory) =>
-        from use in _uses.Values
-        where HostBinds.IsWithin(use.Path, directory) && HostBinds.IsWithin(use.MountPoint, directory) && use.MountPoint != directory
-        select use.Path;
+    /// <summary>The last used paths inside a directory.</summary>
+    public IEnumerable<string> FindInside(string directory) => _uses.Values
+        .Where(use => use.Path != directory && HostBinds.IsWithin(use.Path, directory))
+        .OrderByDescending(static use => use.UsedAt).Take(MaxPathsInside).Select(static use => use.Path);
 
     /// <summary>
     /// The paths that stand in for one whose mount is not recorded: the nearest used one around it, and the last used one inside it.

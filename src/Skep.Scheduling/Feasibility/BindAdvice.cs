@@ -21,9 +21,14 @@ public static class BindAdvice
     /// <summary>The ways to continue on another node.</summary>
     public static string Leave(ServiceSpec spec)
     {
-        string move = $"If you have copied the directory to another node, or its machine has rejoined: {MoveTo(spec, "NODE_ID")}";
-        return IsHeldByStack(spec) ? move
-            : $"{move}. To start over, with an empty directory if no node has data: {SetNode(spec.Annotations.Name, SkepLabels.AnyNode)}";
+        if (IsHeldByStack(spec))
+        {
+            return IfCopied(spec);
+        }
+        string startOver = MayCreateAll(spec)
+            ? $"To start over, with an empty directory if no node has data: {SetNode(spec.Annotations.Name, SkepLabels.AnyNode)}"
+            : $"To start empty, create the directory on that node instead, with the file {AcceptFile.Name} in it";
+        return $"{IfCopied(spec)}. {startOver}";
     }
 
     public static VolumeWait Missing(Service service, string path, Node node)
@@ -31,11 +36,19 @@ public static class BindAdvice
         string restore = StackLabels.StackOf(service.Spec.Annotations) is { } stack
             ? $"If they are lost, restore the whole stack from its backup: swarmctl stack restore {stack} --replace. "
             : "";
+        string otherwise = MayCreateAll(service.Spec) && !IsHeldByStack(service.Spec)
+            ? Leave(service.Spec)
+            : $"{IfCopied(service.Spec)}. To start empty, create the directory, and the file {AcceptFile.Name} in it";
         return new(
             $"the data of directory {UserText.Short(path)} is missing on node {UserText.Short(ObjectNames.Of(node))}",
             "Mount its disk, and the task continues. To copy the files back, scale the service to 0 first, or it starts on a partial copy. "
-                + restore + Leave(service.Spec));
+                + restore + otherwise);
     }
+
+    private static string IfCopied(ServiceSpec spec) =>
+        $"If you have copied the directory to another node, or its machine has rejoined: {MoveTo(spec, "NODE_ID")}";
+
+    private static bool MayCreateAll(ServiceSpec spec) => HostBinds.PathsOf(spec.Task).TrueForAll(path => HostBinds.MayCreate(spec, path));
 
     // Its constraint would contradict another value of the label.
     private static bool IsHeldByStack(ServiceSpec spec) =>

@@ -108,9 +108,12 @@ internal static class BackupStackCommands
         }
         if (status.Operations is [.., { State: not VolumeOperation.Types.State.Succeeded } last])
         {
-            string state = last.EndedAt is null
-                ? $"is in progress: {last.Step}"
-                : $"has ended: {string.Join("; ", last.Warnings.Prepend(last.Error))}";
+            string state = last switch
+            {
+                { State: VolumeOperation.Types.State.Queued } => "is queued",
+                { EndedAt: null } => $"is in progress: {last.Step}",
+                _ => $"has ended: {string.Join("; ", last.Warnings.Prepend(last.Error))}",
+            };
             s.Output.WriteLine(OneLine.Of($"The {last.Description} {state}"));
         }
         s.Output.WriteLine();

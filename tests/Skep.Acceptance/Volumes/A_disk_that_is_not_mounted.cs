@@ -25,9 +25,7 @@ public sealed class A_disk_that_is_not_mounted
         project.Write("mnt/files/inner/log", "old\n");
         project.Write("earlier/files/log", "earlier\n");
         project.Write(".env", $"FILES={files}");
-        project.Write("passphrase", "correct horse");
-        string backups = Directory.CreateDirectory(Path.Combine(c.Skep.Directory, "backups")).FullName;
-        await c.Skep.OkAsync("repository", "add", "offsite", backups, "--passphrase-file", project.PathOf("passphrase"));
+        await AddRepositoryAsync(c, project);
         project.Write("disk/files/log", "current\n"); // later than the other disk, because birth times tell them apart
         await c[1].Machine.RunAsync(mount);
         _ = (await project.StackAsync(c[1], "deploy")).Ok;
@@ -69,5 +67,46 @@ public sealed class A_disk_that_is_not_mounted
         Said restore = await c.Skep.CtlAsync("stack", "restore", "shop", "--repository", "offsite", "--replace");
         Assert.Contains($"{files} is restored to another file system", restore.Ok + restore.Errors, StringComparison.Ordinal);
         await c.UntilPrintsAsync("^current\n(started\n)+$", "exec", "shop_uploads.1", "cat", "/data/log");
+    }
+
+    [Fact]
+    public async Task Is_noticed_inside_a_directory_too_and_no_restore_moves_it()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        string compose = Compose.Replace("volumes: [", "volumes: [\"${FILES}/inner:/inner\", ", StringComparison.Ordinal);
+        using var project = new Project(c, "shop", compose);
+        string files = project.PathOf("files"), inner = project.PathOf("files/inner");
+        string mount = $"mount --bind {project.PathOf("disk")} {inner}", unmount = $"umount --lazy {inner}";
+        project.Write("files/inner/log", "old\n");
+        project.Write("disk/log", "current\n");
+        project.Write(".env", $"FILES={files}");
+        await AddRepositoryAsync(c, project);
+        await c[1].Machine.RunAsync(mount);
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+        await c.Skep.OkAsync("stack", "backup", "shop", "--repository", "offsite");
+
+        Said restore = await c.Skep.CtlAsync("stack", "restore", "shop", "--repository", "offsite", "--replace");
+        Assert.Contains($"because {inner} is a mount point", restore.Errors, StringComparison.Ordinal);
+
+        await c[1].Machine.RunAsync(unmount);
+        await ExpectFailedBackupAsync();
+
+        await c[1].Machine.RunAsync($"touch {inner}/.skep-accept");
+        await c.Skep.OkAsync("stack", "backup", "shop", "--repository", "offsite");
+        await c[1].Machine.RunAsync(mount);
+        await ExpectFailedBackupAsync();
+
+        async Task ExpectFailedBackupAsync()
+        {
+            Said backup = await c.Skep.CtlAsync("stack", "backup", "shop", "--repository", "offsite");
+            Assert.Contains($"{inner} is not the directory that a task has last used", backup.Errors, StringComparison.Ordinal);
+        }
+    }
+
+    private static async Task AddRepositoryAsync(LanCluster c, Project project)
+    {
+        project.Write("passphrase", "correct horse");
+        string backups = Directory.CreateDirectory(Path.Combine(c.Skep.Directory, "backups")).FullName;
+        await c.Skep.OkAsync("repository", "add", "offsite", backups, "--passphrase-file", project.PathOf("passphrase"));
     }
 }

@@ -92,19 +92,6 @@ public sealed class DirectoryUsesTests : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_has_the_disks_that_are_mounted_inside_it()
-    {
-        await Open().AddMountsAsync(
-        [
-            new() { Path = "/srv/app/files", MountPoint = "/srv/app" },
-            new() { Path = "/srv/app/disk/db", MountPoint = "/srv/app/disk" },
-            new() { Path = "/srv/other", MountPoint = "/srv/other" },
-        ]);
-
-        Assert.Equal(["/srv/app/disk/db"], Open().FindOnInnerMounts("/srv/app"));
-    }
-
-    [Fact]
     public async Task A_start_that_no_manager_has_checked_does_not_replace_a_missing_mount()
     {
         DirectoryUses uses = Open();

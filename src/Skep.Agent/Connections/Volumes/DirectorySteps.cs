@@ -1,3 +1,4 @@
+using Skep.Agent.Executors;
 using Skep.Api;
 using Skep.Storage;
 using Kind = Skep.V1.BindSource.Types.Kind;
@@ -21,11 +22,17 @@ internal sealed class DirectorySteps(string path)
     /// <summary>Fails unless a restore can take the directory's place.</summary>
     public void Claim(bool mayReplace)
     {
-        if (!IsOnDisk || (Directory.Exists(path) && HostDirectory.IsMountPoint(Existing.Data)))
+        const string Drill = "restore the stack with --as, and copy the files from its volume";
+        if (!IsOnDisk)
+        {
+            throw new IOException($"{Name} is a file or not on a local disk, and cannot be replaced; {Drill}");
+        }
+
+        // A mount inside it would move with the earlier files, and be deleted with them.
+        if (MountTable.Inside(HostPath.Resolve(path)) is { } mount)
         {
             throw new IOException(
-                $"{Name} is a file, a mount point or not on a local disk, and cannot be replaced; restore the stack with --as, and copy "
-                + "the files from its volume");
+                $"{Name} cannot be replaced, because {UserText.Short(mount.Point)} is a mount point; unmount it, or {Drill}");
         }
         if (HostDirectory.HasBrokenLink(path))
         {

@@ -136,8 +136,8 @@ internal sealed class VolumeSteps(
         {
             throw new IOException(
                 $"{UserText.Short(found.Path)} is not the directory that a task has last used, which was on the file system at "
-                + $"{UserText.Short(found.FormerMountPoint)}; restore that mount, or accept the present directory by creating the file "
-                + $"{HostDirectory.AcceptFile} in it");
+                + $"{UserText.Short(found.FormerMountPoint)}; mount or unmount its disk as it was then. To have backups and tasks continue "
+                + $"with the present files instead, without those of that directory, create the file {AcceptFile.Name} in it");
         }
     }
 
@@ -218,8 +218,8 @@ internal sealed class VolumeSteps(
         if (await Binds.FindWrongMountAsync(directory.Path, ct) is { } moved)
         {
             result.Warnings.Add(
-                $"{UserText.Short(moved.Path)} is restored to another file system than the one at "
-                + $"{UserText.Short(moved.FormerMountPoint)}, on which a task has last used it. That one may have newer files");
+                $"{UserText.Short(moved.Path)} is restored to another file system than the one on which a task has last used it. "
+                + $"That one was mounted at {UserText.Short(moved.FormerMountPoint)}, and may have newer files");
         }
         await Binds.AcceptRestoredAsync(directory.Path, ct);
         return result;

@@ -101,7 +101,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
 
     public void CreatePath(string path) => Directory.CreateDirectory(path, CreatedPathMode);
 
-    public void DeleteAcceptFile(string path) => File.Delete(Path.Combine(path, HostDirectory.AcceptFile));
+    public void DeleteAcceptFile(string path) => File.Delete(Path.Combine(path, AcceptFile.Name));
 
     public async Task WatchAsync(Action onChange, CancellationToken ct)
     {

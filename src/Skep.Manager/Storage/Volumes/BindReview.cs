@@ -4,7 +4,6 @@ using Skep.Manager.Orchestration;
 using Skep.Scheduling;
 using Skep.Specs;
 using Skep.Specs.Labels;
-using Skep.Storage;
 using Skep.Store;
 using Skep.V1;
 using Kind = Skep.V1.BindSource.Types.Kind;
@@ -230,8 +229,8 @@ internal sealed class BindReview
         }
         string path = UserText.Short(wrong.Path);
         string accept = wrong.Kind == Kind.Missing
-            ? $"To start with an empty directory instead, create {path}, and the file {HostDirectory.AcceptFile} in it"
-            : $"To start with what is there now instead, create the file {HostDirectory.AcceptFile} in {path}";
+            ? $"To start with an empty directory instead, create {path}, and the file {AcceptFile.Name} in it"
+            : $"To start with what is there now instead, create the file {AcceptFile.Name} in {path}";
         return $"waiting, because {wrong.DescribeWrongMount(_node)}, and the task continues. {accept}";
     }
 

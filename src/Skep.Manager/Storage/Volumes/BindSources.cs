@@ -26,11 +26,12 @@ internal static class BindSources
         }
         if (HostBinds.IsWithin(before, now) && (HostBinds.IsWithin(source.Path, before) || HostBinds.IsWithin(before, source.Path)))
         {
-            return $"{former} is not mounted on {name}, where a task has used {path} on that file system. Mount it";
+            return $"{former} is not mounted on {name}, so {path} lacks the files that tasks have used. Mount it";
         }
         if (HostBinds.IsWithin(now, before) && HostBinds.IsWithin(source.Path, now))
         {
-            return $"the file system at {UserText.Short(now)} on {name} hides the directory {path} that was last in use. Unmount it";
+            return $"the file system at {UserText.Short(now)} on {name} hides the directory {path} that was last used or accepted. "
+                + "Unmount it";
         }
 
         // The path has a symbolic link, or had one.

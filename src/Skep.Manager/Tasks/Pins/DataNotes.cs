@@ -30,7 +30,7 @@ internal sealed class DataNotes(IStoreView view, Service service)
     {
         // For a task that waits for its data, this advice would start it empty.
         bool isWaiting = view.TasksByService(service.Id).Any(static t => t.IsWanted() && t.Observed() < TaskState.Starting);
-        string advice = isWaiting ? "" : $"That keeps its data, and needs no action. {IfCache}";
+        string advice = isWaiting ? "" : $"That keeps it with its data. {IfCache}";
         foreach (KeptVolume kept in ImageVolumes.Of(service.Spec))
         {
             string node = StoredVolumes.Find(view, kept.Name)?.CopyFor(Name)?.NodeName ?? "(none)";

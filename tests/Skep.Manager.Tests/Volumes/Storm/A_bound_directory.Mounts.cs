@@ -8,7 +8,7 @@ namespace Skep.Manager.Tests.Volumes;
 // When its node has booted without the file system on which it was used.
 public sealed partial class A_bound_directory
 {
-    private const string NotMounted = "/srv is not mounted on n3, where a task has used /srv/files on that file system";
+    private const string NotMounted = "/srv is not mounted on n3, so /srv/files lacks the files that tasks have used";
 
     [Theory]
     [InlineData("n3", null)]
@@ -272,12 +272,16 @@ public sealed partial class A_bound_directory
         Assert.Empty(Problems);
     });
 
-    [Fact]
-    public Task It_also_starts_on_an_empty_directory_that_a_person_has_accepted() => RunAsync(() =>
+    [Theory]
+    [InlineData(null)]
+    [InlineData(0L)]
+    public Task One_that_may_not_create_its_directory_starts_empty_as_advised(long? hidden) => RunAsync(() =>
     {
-        Deploy([BindOn("n3", "uploads")]);
-        _ = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden: 0);
+        Agents["n3"].Engine.CreateDirectory(StormStack.Directory);
+        Deploy([BindOn("n3", "uploads").With(static spec => spec.Annotations.Labels.Remove(SkepLabels.BindCreate.Name))]);
+        _ = Agents["n3"].Engine.BootWithoutDisk(StormStack.Directory, hidden);
         Run(10);
+        Assert.EndsWith("create the directory, and the file .skep-accept in it", Assert.Single(Problems), StringComparison.Ordinal);
 
         Acknowledged[StormStack.FilesPath] = 0;
         Agents["n3"].Engine.CreateAcceptFile(StormStack.Directory);

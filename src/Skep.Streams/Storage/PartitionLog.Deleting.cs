@@ -4,6 +4,9 @@ namespace Skep.Streams.Storage;
 
 internal sealed partial class PartitionLog
 {
+    // The newest segment, if it was deleted since the last append. Its file stays until a checkpoint, and may end with truncated records.
+    private LogSegment? _deletedLast;
+
     /// <summary>
     /// Truncates the log at an offset. A batch that contains the offset is removed completely. The log is busy until that is on disk.
     /// </summary>
@@ -203,11 +206,26 @@ internal sealed partial class PartitionLog
             // The newest segment is deleted too, and the next record starts a new one. During recovery the journal may still continue it.
             gone.Add(only.FileName(Id));
             Forget(only);
+            _deletedLast = only;
             End = new LogPlace(Start, Start, 0);
             _isLazy = false;
         }
 
         return [.. gone];
+    }
+
+    // After a crash, a salvage would take its truncated records for those that follow them in the next segment.
+    private void TrimDeletedLast()
+    {
+        if (_deletedLast is { IsTrimmed: false } deleted && Disk.OpenIfExists(deleted.FileName(Id)) is { } file)
+        {
+            using (file)
+            {
+                TrimOnce(deleted, file);
+            }
+        }
+
+        _deletedLast = null;
     }
 
     private void Forget(LogSegment segment)

@@ -280,6 +280,7 @@ internal sealed partial class PartitionLog
             Roll(full);
         }
 
+        TrimDeletedLast();
         var segment = new LogSegment(End.Offset);
         _segments.Add(segment);
         return segment;

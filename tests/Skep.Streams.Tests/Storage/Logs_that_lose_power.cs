@@ -41,6 +41,9 @@ public sealed class Logs_that_lose_power
     [Fact]
     public void Do_not_salvage_first_records_that_an_earlier_power_loss_discarded() => Run(LogWorkload.Dense, 37406151);
 
+    [Fact]
+    public void Do_not_salvage_the_truncated_records_of_a_deleted_segment() => Run(LogWorkload.Dense, 37078050);
+
     private static void RunSeeds(LogWorkload workload)
     {
         foreach (int seed in Seeds.Take(Seeds.For(150, 150, 3_000)))

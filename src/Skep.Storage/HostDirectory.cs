@@ -37,13 +37,12 @@ public static class HostDirectory
         using var directory = Inode.OpenRoot(existing);
         if (!IsLocal(directory))
         {
-            return new() { Path = path, Kind = Kind.Other };
+            return new() { Path = path, Kind = Kind.Other, IsSharedOrInMemory = true, AcceptedAt = TimeOfAcceptFile(path) };
         }
         if (existing != path)
         {
             return new() { Path = path, Kind = Kind.Missing };
         }
-        var acceptFile = new FileInfo(Path.Combine(path, AcceptFile.Name));
         return new()
         {
             Path = path,
@@ -52,7 +51,7 @@ public static class HostDirectory
             Inode = directory.Status.Number,
             ModifiedAt = LatestChange(path).ToTimestamp(),
             CreatedAt = BirthTimeOf(directory.Status),
-            AcceptedAt = acceptFile.Exists ? acceptFile.LastWriteTimeUtc.ToTimestamp() : null,
+            AcceptedAt = TimeOfAcceptFile(path),
         };
 
         static bool IsData(string? name) => name is not ("lost+found" or AcceptFile.Name);
@@ -67,6 +66,9 @@ public static class HostDirectory
 
     /// <summary>Whether a path ends at a symbolic link whose target is missing, such as one to a disk that is not mounted.</summary>
     public static bool HasBrokenLink(string path) => IsBrokenLink(NearestEntry(path));
+
+    private static Timestamp? TimeOfAcceptFile(string directory) =>
+        new FileInfo(Path.Combine(directory, AcceptFile.Name)) is { Exists: true } file ? file.LastWriteTimeUtc.ToTimestamp() : null;
 
     private static string NearestEntry(string path) => Path.Exists(path) ? path : NearestEntry(Path.GetDirectoryName(path) ?? "/");
 

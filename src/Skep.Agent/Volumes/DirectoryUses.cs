@@ -117,6 +117,8 @@ internal sealed class DirectoryUses
     {
         Path = source.Path,
         UsedAt = usedAt,
+        Kind = source.Kind,
+        IsSharedOrInMemory = source.IsSharedOrInMemory,
         Inode = source.Inode,
         CreatedAt = source.CreatedAt,
         MountPoint = source.MountPoint,

@@ -12,11 +12,15 @@ internal static class MountRule
 {
     public static bool HasChanged(BindSource found, BindSource use)
     {
-        if (found.Kind == Kind.Other || found.MountPoint.Length == 0 || use.MountPoint.Length == 0 || IsSameDirectory(found, use))
+        if (found.MountPoint.Length == 0 || use.MountPoint.Length == 0 || IsSameDirectory(found, use))
         {
             return false;
         }
-        return found.MountPoint != use.MountPoint || IsOtherDisk(found, use);
+        if (found.Kind == Kind.Other)
+        {
+            return found.IsSharedOrInMemory && use.Kind != Kind.Other;
+        }
+        return found.MountPoint != use.MountPoint || use.IsSharedOrInMemory || IsOtherDisk(found, use);
     }
 
     /// <summary>A file from before the last use does not count, because it may be in a copy that a mount has hidden since.</summary>
@@ -26,7 +30,7 @@ internal static class MountRule
         {
             return false;
         }
-        DateTimeOffset? usedAt = found.UsedAt?.ToDateTimeOffset();
+        var usedAt = found.UsedAt?.ToDateTimeOffset();
         bool wasClockSetBack = usedAt > now;
         return usedAt is null || wasClockSetBack || found.AcceptedAt.ToDateTimeOffset() > usedAt;
     }
@@ -35,15 +39,6 @@ internal static class MountRule
     private static bool IsSameDirectory(BindSource a, BindSource b) =>
         a.CreatedAt is not null && a.CreatedAt.Equals(b.CreatedAt) && a.Inode == b.Inode;
 
-    private static bool IsOtherDisk(BindSource found, BindSource use)
-    {
-        if (found.MountCreatedAt is not { } createdAt || use.MountCreatedAt is null || createdAt.Equals(use.MountCreatedAt))
-        {
-            return false;
-        }
-
-        // A cloud instance's local disk is like that after each stop.
-        bool isNewAndEmpty = use.UsedAt is not null && createdAt > use.UsedAt && !found.HasData;
-        return !isNewAndEmpty;
-    }
+    private static bool IsOtherDisk(BindSource a, BindSource b) =>
+        a.MountCreatedAt is not null && b.MountCreatedAt is not null && !a.MountCreatedAt.Equals(b.MountCreatedAt);
 }

@@ -27,7 +27,7 @@ public static class BindAdvice
         }
         string startOver = MayCreateAll(spec)
             ? $"To start over, with an empty directory if no node has data: {SetNode(spec.Annotations.Name, SkepLabels.AnyNode)}"
-            : $"To start empty, create the directory on that node instead, with the file {AcceptFile.Name} in it";
+            : $"To start empty on another node, create the directory there, with the file {AcceptFile.Name} in it, and run that command";
         return $"{IfCopied(spec)}. {startOver}";
     }
 

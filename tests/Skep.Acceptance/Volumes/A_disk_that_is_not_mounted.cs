@@ -58,6 +58,10 @@ public sealed class A_disk_that_is_not_mounted
         await c.UntilPrintsAsync($"{mountPoint} on node-1 has another file system", "service", "why", "shop_uploads");
         await c[1].Machine.RunAsync(unmount);
 
+        await c[1].Machine.RunAsync($"mount -t tmpfs memory {files}");
+        await c.UntilPrintsAsync($"the file system at {files} on node-1 hides", "service", "why", "shop_uploads");
+        await c[1].Machine.RunAsync($"umount {files}");
+
         await c[1].Machine.RunAsync($"touch {files}/.skep-accept");
         await c.UntilPrintsAsync("^old\nstarted\n$", "exec", "shop_uploads.1", "cat", "/data/log");
         Assert.False(File.Exists($"{files}/.skep-accept"));

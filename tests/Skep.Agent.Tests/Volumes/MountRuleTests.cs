@@ -17,7 +17,7 @@ public sealed class MountRuleTests
     [InlineData("/", 1, 40)] // some program has created the directory there
     [InlineData("/", 10, 5)] // an installer has made both file systems within a second
     [InlineData("/srv/disk", 2, 5)] // an earlier disk
-    [InlineData("/srv/disk", 35, 40)] // a spare disk that has got a copy while the task ran
+    [InlineData("/srv/disk", 35, 40)] // a newer one
     [InlineData("/srv/disk/a", 35, 35)] // a disk that hides it
     [InlineData("/mnt", 35, 40)] // a link to a copy
     public void Another_file_system_is_a_change(string mountPoint, int mountCreatedAt, int createdAt) =>
@@ -32,14 +32,19 @@ public sealed class MountRuleTests
         Assert.False(MountRule.HasChanged(Directory(mountPoint, mountCreatedAt, createdAt), Use));
 
     [Theory]
-    [InlineData(35, false)]
-    [InlineData(2, true)]
-    public void An_empty_directory_at_the_same_mount_point_is_no_change_if_its_disk_is_new(int mountCreatedAt, bool hasChanged)
+    [InlineData("/srv")]
+    [InlineData("/srv/disk")]
+    public void A_network_file_system_differs_from_a_disk_and_not_from_itself(string mountPoint)
     {
-        var empty = new BindSource(Directory("/srv/disk", mountCreatedAt, createdAt: 40)) { HasData = false };
+        var shared = new BindSource { Kind = Kind.Other, IsSharedOrInMemory = true, MountPoint = mountPoint };
 
-        Assert.Equal(hasChanged, MountRule.HasChanged(empty, Use));
+        Assert.True(MountRule.HasChanged(shared, Use));
+        Assert.True(MountRule.HasChanged(Use, shared));
+        Assert.False(MountRule.HasChanged(shared, shared));
     }
+
+    [Fact]
+    public void A_file_is_not_checked() => Assert.False(MountRule.HasChanged(new() { Kind = Kind.Other, MountPoint = "/" }, Use));
 
     [Theory]
     [InlineData("/", true)]
@@ -66,7 +71,6 @@ public sealed class MountRuleTests
     {
         Path = "/srv/disk/a",
         Kind = Kind.Directory,
-        HasData = true,
         CreatedAt = new() { Seconds = createdAt },
         MountPoint = mountPoint,
         MountCreatedAt = new() { Seconds = mountCreatedAt },

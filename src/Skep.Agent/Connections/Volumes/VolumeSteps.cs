@@ -36,7 +36,7 @@ internal sealed class VolumeSteps(
             WithoutResult(BlockingWork.RunAsync(() => _directory.Claim(mayReplace: step.ReplacedVolume.Length > 0))),
         StepAction.CheckUnused when _directory is not null => WithoutResult(Engine.CheckPathUnwrittenAsync(_directory.Path, ct)),
         StepAction.Activate when _directory is not null => ActivateDirectoryAsync(_directory, step.ReplacedVolume, ct),
-        StepAction.Copy when _directory?.IsOnDisk == false => Task.FromResult(new VolumeStepResult { IsNoDirectory = true }),
+        StepAction.Copy when _directory?.IsOnDisk == false => SkipDirectoryAsync(ct),
         StepAction.Measure => MeasureAsync(ct),
         StepAction.Claim when step.ReplacedVolume.Length > 0 => WithoutResult(SetAsideAsync(step.ReplacedVolume, ct)),
         StepAction.Claim => WithoutResult(ClaimAsync(session.Volume, ct)),
@@ -125,6 +125,12 @@ internal sealed class VolumeSteps(
         return new() { SizeBytes = (ulong)await copied };
     }
 
+    private async Task<VolumeStepResult> SkipDirectoryAsync(CancellationToken ct)
+    {
+        await CheckMountAsync(ct);
+        return new() { IsNoDirectory = true };
+    }
+
     // Backups of an old copy would displace the good ones.
     private async Task CheckMountAsync(CancellationToken ct)
     {
@@ -136,7 +142,7 @@ internal sealed class VolumeSteps(
         {
             throw new IOException(
                 $"{UserText.Short(found.Path)} is not the directory that a task has last used, which was on the file system at "
-                + $"{UserText.Short(found.FormerMountPoint)}; mount or unmount its disk as it was then. To have backups and tasks continue "
+                + $"{UserText.Short(found.FormerMountPoint)}; return to the mounts of that time. To have backups and tasks continue "
                 + $"with the present files instead, without those of that directory, create the file {AcceptFile.Name} in it");
         }
     }

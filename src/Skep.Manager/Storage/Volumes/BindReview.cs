@@ -41,8 +41,11 @@ internal sealed class BindReview
             return null;
         }
         List<string> bound = [.. HostBinds.PathsOf(task.Spec).Intersect(HostBinds.PathsOf(service.Spec.Task))];
-        List<BindSource> local = [.. report.BindSources.Where(path => path.Kind != Kind.Other && bound.Contains(path.Path))];
+        List<BindSource> local = [.. report.BindSources.Where(source => bound.Contains(source.Path) && IsOrHidesLocal(source))];
         return local.Count == 0 ? null : new(task, service, node, local, report.IsStarting);
+
+        bool IsOrHidesLocal(BindSource source) =>
+            source.Kind != Kind.Other || (source.HasWrongMount() && task.Observed() != TaskState.Running);
     }
 
     /// <summary>The service whose missing directory the report shows on a network file system, which is not reviewed; or null.</summary>
@@ -69,11 +72,19 @@ internal sealed class BindReview
     /// <returns>Whether the task waits for a person.</returns>
     public bool Write(WriteTransaction tx, BindSearch search, VolumeInstructions instructions)
     {
+        if (WhyWaitForMount(_local.Where(static source => source.Kind == Kind.Other)) is { } hidden)
+        {
+            instructions.WaitReason = hidden;
+            return true;
+        }
+
         // A job has no data of its own, but what it writes to the wrong directory is lost too.
         if (_service.Spec.IsJob() || (PinnedNodeId is null && !ServiceData.MayPin(tx, _service, SkepLabels.BindNode)))
         {
             NoteUnpinned(tx);
-            instructions.WaitReason = WhyWaitForMount(_local.Where(source => !IsRejectedByEngine(source))) ?? "";
+            List<BindSource> emptied = _local.FindAll(source => IsCacheOnNewDisk(tx, source));
+            instructions.AcceptPaths.Add(emptied.Select(static source => source.Path));
+            instructions.WaitReason = WhyWaitForMount(_local.Except(emptied).Where(source => !IsRejectedByEngine(source))) ?? "";
             return instructions.WaitReason.Length > 0;
         }
 
@@ -233,6 +244,11 @@ internal sealed class BindReview
             : $"To start with what is there now instead, create the file {AcceptFile.Name} in {path}";
         return $"waiting, because {wrong.DescribeWrongMount(_node)}, and the task continues. {accept}";
     }
+
+    // A cloud instance has a new local disk after each stop.
+    private bool IsCacheOnNewDisk(IStoreView view, BindSource source) =>
+        source.HasWrongMount() && source.FormerMountPoint == source.MountPoint && !source.HasData
+        && SkepLabels.Of(_service).HasPerNodeVolumes && !DirectoriesKnownOn(view, _node.Id).ContainsKey(source.Path);
 
     // The task of a service that is not pinned then goes to another node.
     private bool IsRejectedByEngine(BindSource source) =>

@@ -9,6 +9,7 @@ namespace Skep.Manager.Tests.Volumes;
 public sealed partial class A_bound_directory
 {
     private const string NotMounted = "/srv is not mounted on n3, so /srv/files lacks the files that tasks have used";
+    private const string OtherDisk = "/srv on n3 has another file system than the one on which a task has last used /srv/files";
 
     [Theory]
     [InlineData("n3", null)]
@@ -104,7 +105,7 @@ public sealed partial class A_bound_directory
     });
 
     [Fact]
-    public Task A_pinned_service_continues_when_its_missing_directory_returns_on_a_network_file_system() => RunAsync(() =>
+    public Task A_pinned_service_continues_once_its_missing_directory_is_accepted_on_a_network_file_system() => RunAsync(() =>
     {
         Deploy([BindOn("n3", "uploads")]);
         Agents["n3"].Engine.IsNetworkMount = true;
@@ -113,9 +114,51 @@ public sealed partial class A_bound_directory
         Assert.Single(Problems);
 
         mount();
+        Agents["n3"].Engine.CreateAcceptFile(StormStack.Directory);
 
         RunUntilWritten(StormStack.FilesPath);
         Assert.Empty(Problems);
+    });
+
+    [Fact]
+    public Task A_file_system_that_pins_nothing_does_not_hide_a_pinned_directory_unnoticed() => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+
+        Agents["n3"].Engine.KillAll();
+        Agents["n3"].Engine.IsNetworkMount = true;
+
+        Assert.Contains(ObserveIncidents(seconds: 40), static incident => incident.Summary.Contains(OtherDisk, StringComparison.Ordinal));
+        Assert.Empty(Containers);
+        Agents["n3"].Engine.IsNetworkMount = false;
+        RunUntilWritten(StormStack.FilesPath);
+    });
+
+    [Fact]
+    public Task A_pinned_service_does_not_start_empty_on_a_new_disk() => RunAsync(() =>
+    {
+        Deploy([BindOn("n3", "uploads")]);
+        Run(3);
+
+        Agents["n3"].Engine.BootWithNewDisk(StormStack.Directory);
+        Run(10);
+
+        Assert.Contains(OtherDisk, AdviceFor("uploads"), StringComparison.Ordinal);
+        Assert.Empty(Containers);
+    });
+
+    [Fact]
+    public Task A_cache_does() => RunAsync(() =>
+    {
+        Cluster.Drain("n1");
+        Cluster.Drain("n2");
+        Agents["n3"].Engine.CreateDirectory(StormStack.Directory);
+        Deploy([_file.WithBind.With(static spec => spec.Annotations.Labels["skep.volumes"] = "per-node")]);
+
+        Acknowledged[StormStack.FilesPath] = 0;
+        Agents["n3"].Engine.BootWithNewDisk(StormStack.Directory);
+
+        RunUntilWritten(StormStack.FilesPath);
     });
 
     [Fact]

@@ -14,6 +14,7 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
 
     private readonly Dictionary<string, Timestamp> _acceptFiles = [];
     private string _mountPoint = DiskMountPoint;
+    private long _diskCreatedAt;
     private volatile Action? _onChange;
 
     public string Node => node;
@@ -42,6 +43,8 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
 
     public IVolumeDirectories Volumes => this;
 
+    private bool IsShared => IsNetworkMount && _mountPoint == DiskMountPoint;
+
     public void NoteChange() => _onChange?.Invoke();
 
     /// <summary>What a restart of the engine or of its machine does.</summary>
@@ -66,6 +69,14 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
         };
     }
 
+    /// <summary>Boots with another disk at <c>/srv</c>. It has the directory, empty and with the same inode number.</summary>
+    public void BootWithNewDisk(string path)
+    {
+        KillAll();
+        disks.Data[(node, path)] = 0;
+        _diskCreatedAt++;
+    }
+
     public void CreateDirectory(string path) => disks.Data.TryAdd((node, path), 0);
 
     /// <summary>What a person does to continue with the directory that is at a path now.</summary>
@@ -79,13 +90,15 @@ internal sealed class SimulatedEngine(string node, SimulatedDisks disks, TestThr
         ? new()
         {
             Path = path,
-            Kind = IsNetworkMount && _mountPoint == DiskMountPoint ? BindSource.Types.Kind.Other : BindSource.Types.Kind.Directory,
+            Kind = IsShared ? BindSource.Types.Kind.Other : BindSource.Types.Kind.Directory,
+            IsSharedOrInMemory = IsShared,
             HasData = writes > 0,
             Inode = _mountPoint == DiskMountPoint ? 1UL : 2UL,
             ForeignWriter = ForeignWriter,
             ModifiedAt = new() { Seconds = disks.ModifiedAt((node, path)) },
             AcceptedAt = _acceptFiles.GetValueOrDefault(path),
             MountPoint = _mountPoint,
+            MountCreatedAt = new() { Seconds = _diskCreatedAt },
         }
         : new() { Path = path, Kind = BindSource.Types.Kind.Missing, MountPoint = _mountPoint };
 

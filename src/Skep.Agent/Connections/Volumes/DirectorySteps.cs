@@ -32,7 +32,7 @@ internal sealed class DirectorySteps(string path)
         if (MountTable.Inside(HostPath.Resolve(path)) is { } mount)
         {
             throw new IOException(
-                $"{Name} cannot be replaced, because {UserText.Short(mount.Point)} is a mount point; unmount it for good, which "
+                $"{Name} cannot be replaced, because {UserText.Short(mount.Point)} is a mount point; unmount it permanently, which "
                 + $"restores its files to the disk beneath, or {Drill}");
         }
         if (HostDirectory.HasBrokenLink(path))

@@ -41,7 +41,7 @@ internal sealed class BindInspector(IVolumeDirectories volumes, DirectoryUses us
         bool IsInside(string mountPoint) => mountPoint != directory && HostBinds.IsWithin(mountPoint, directory);
     }
 
-    /// <summary>Accepts what is at the paths now, for a service that may start empty.</summary>
+    /// <summary>Accepts what is at the paths now, for a service that starts over.</summary>
     public async Task AcceptAsync(IEnumerable<string> paths, CancellationToken ct)
     {
         foreach (BindSource source in await DescribeAsync(paths, ct))

@@ -142,8 +142,8 @@ internal sealed class VolumeSteps(
         {
             throw new IOException(
                 $"{UserText.Short(found.Path)} is not the directory that a task has last used, which was on the file system at "
-                + $"{UserText.Short(found.FormerMountPoint)}; return to the mounts of that time. To have backups and tasks continue "
-                + $"with the present files instead, without those of that directory, create the file {AcceptFile.Name} in it");
+                + $"{UserText.Short(found.FormerMountPoint)}; return to the mounts of that time. To accept the present "
+                + $"directory instead, so that tasks continue without the files of that one, create the file {AcceptFile.Name} in it");
         }
     }
 

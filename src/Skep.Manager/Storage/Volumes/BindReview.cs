@@ -82,9 +82,7 @@ internal sealed class BindReview
         if (_service.Spec.IsJob() || (PinnedNodeId is null && !ServiceData.MayPin(tx, _service, SkepLabels.BindNode)))
         {
             NoteUnpinned(tx);
-            List<BindSource> emptied = _local.FindAll(source => IsCacheOnNewDisk(tx, source));
-            instructions.AcceptPaths.Add(emptied.Select(static source => source.Path));
-            instructions.WaitReason = WhyWaitForMount(_local.Except(emptied).Where(source => !IsRejectedByEngine(source))) ?? "";
+            instructions.WaitReason = WhyWaitForMount(_local.Where(source => !IsRejectedByEngine(source))) ?? "";
             return instructions.WaitReason.Length > 0;
         }
 
@@ -244,11 +242,6 @@ internal sealed class BindReview
             : $"To start with what is there now instead, create the file {AcceptFile.Name} in {path}";
         return $"waiting, because {wrong.DescribeWrongMount(_node)}, and the task continues. {accept}";
     }
-
-    // A cloud instance has a new local disk after each stop.
-    private bool IsCacheOnNewDisk(IStoreView view, BindSource source) =>
-        source.HasWrongMount() && source.FormerMountPoint == source.MountPoint && !source.HasData
-        && SkepLabels.Of(_service).HasPerNodeVolumes && !DirectoriesKnownOn(view, _node.Id).ContainsKey(source.Path);
 
     // The task of a service that is not pinned then goes to another node.
     private bool IsRejectedByEngine(BindSource source) =>

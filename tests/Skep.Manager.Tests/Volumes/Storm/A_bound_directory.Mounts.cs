@@ -148,16 +148,19 @@ public sealed partial class A_bound_directory
     });
 
     [Fact]
-    public Task A_cache_does() => RunAsync(() =>
+    public Task Nor_does_a_cache_which_might_share_the_directory_of_a_database() => RunAsync(() =>
     {
         Cluster.Drain("n1");
         Cluster.Drain("n2");
         Agents["n3"].Engine.CreateDirectory(StormStack.Directory);
         Deploy([_file.WithBind.With(static spec => spec.Annotations.Labels["skep.volumes"] = "per-node")]);
 
-        Acknowledged[StormStack.FilesPath] = 0;
         Agents["n3"].Engine.BootWithNewDisk(StormStack.Directory);
+        Run(10);
 
+        Assert.Empty(Containers);
+        Acknowledged[StormStack.FilesPath] = 0;
+        Agents["n3"].Engine.CreateAcceptFile(StormStack.Directory);
         RunUntilWritten(StormStack.FilesPath);
     });
 

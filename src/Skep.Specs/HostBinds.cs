@@ -17,15 +17,29 @@ public static class HostBinds
 
     /// <summary>Whether a mount is a writable bind of a fixed path that does not belong to the operating system.</summary>
     public static bool MayHaveData(Mount mount) =>
-        mount is { Type: Mount.Types.Type.Bind, Readonly: false, Source: ['/', _, ..] source }
-        && !source.Contains("{{", StringComparison.Ordinal)
-        && !SystemDirectories.Any(system => $"{source}/".StartsWith(system, StringComparison.Ordinal));
+        mount is { Type: Mount.Types.Type.Bind, Readonly: false } && MayHaveData(mount.Source);
 
     /// <summary>The paths on the node, with their paths in the task.</summary>
     public static IEnumerable<(string Path, string Target)> WrittenBy(TaskSpec? spec) =>
         (spec?.Container?.Mounts ?? []).Where(MayHaveData).Take(MaxPerTask).Select(static m => (m.Source.TrimEnd('/'), m.Target));
 
     public static List<string> PathsOf(TaskSpec? spec) => [.. WrittenBy(spec).Select(static bind => bind.Path).Distinct()];
+
+    /// <summary>The paths that the option <c>device</c> of writable local volumes names, with their paths in the task.</summary>
+    public static IEnumerable<(string Path, string Target)> DevicesOf(TaskSpec? spec) =>
+        from mount in spec?.Container?.Mounts ?? []
+        where NamedVolumes.IsLocal(mount) && !mount.Readonly
+        let device = mount.VolumeOptions?.DriverConfig?.Options.GetValueOrDefault("device")
+        where device is ['/', _, ..]
+        select (device.TrimEnd('/'), mount.Target);
+
+    /// <summary>The paths whose mounts are checked before a task starts.</summary>
+    public static List<string> CheckedPathsOf(TaskSpec? spec) =>
+        [.. PathsOf(spec).Union(DevicesOf(spec).Select(static device => device.Path).Where(MayHaveData)).Take(MaxPerTask)];
+
+    /// <summary>The path without repeated slashes and <c>.</c>.</summary>
+    public static string Normalize(string path) =>
+        "/" + string.Join('/', path.Split('/', StringSplitOptions.RemoveEmptyEntries).Where(static name => name != "."));
 
     /// <summary>Whether a path is a directory, or inside it. Neither ends with a slash.</summary>
     public static bool IsWithin(string path, string directory) => $"{path}/".StartsWith($"{directory}/", StringComparison.Ordinal);
@@ -51,4 +65,7 @@ public static class HostBinds
     /// <summary>Whether a mount asks the engine to create a path whenever it is missing.</summary>
     public static bool IsCreatedByEngine(TaskSpec spec, string path) =>
         spec.Container.Mounts.Any(mount => mount.BindOptions?.Createmountpoint == true && mount.Source.TrimEnd('/') == path);
+
+    private static bool MayHaveData(string path) => path is ['/', _, ..] && !path.Contains("{{", StringComparison.Ordinal)
+        && !SystemDirectories.Any(system => $"{path}/".StartsWith(system, StringComparison.Ordinal));
 }

@@ -25,17 +25,6 @@ public static class WrittenData
     /// <summary>For example "volume pgdata" or "directory /srv/data".</summary>
     public static string Describe(string data) => $"{(IsDirectory(data) ? "directory" : "volume")} {data}";
 
-    private static IEnumerable<(string Data, string Target)> DirectoriesOf(TaskSpec? spec)
-    {
-        IEnumerable<(string Path, string Target)> devices =
-            from mount in spec?.Container?.Mounts ?? []
-            where NamedVolumes.IsLocal(mount) && !mount.Readonly
-            let device = mount.VolumeOptions?.DriverConfig?.Options.GetValueOrDefault("device")
-            where device is ['/', _, ..]
-            select (device, mount.Target);
-        return HostBinds.WrittenBy(spec).Concat(devices).Select(static mount => (Normalize(mount.Path), mount.Target));
-    }
-
-    private static string Normalize(string path) =>
-        "/" + string.Join('/', path.Split('/', StringSplitOptions.RemoveEmptyEntries).Where(static name => name != "."));
+    private static IEnumerable<(string Data, string Target)> DirectoriesOf(TaskSpec? spec) =>
+        HostBinds.WrittenBy(spec).Concat(HostBinds.DevicesOf(spec)).Select(static bind => (HostBinds.Normalize(bind.Path), bind.Target));
 }

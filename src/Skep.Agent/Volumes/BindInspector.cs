@@ -34,6 +34,7 @@ internal sealed class BindInspector(IVolumeDirectories volumes, DirectoryUses us
     /// <summary>The directory if its mount is wrong, or else a used path for which a mount inside the directory is.</summary>
     public async Task<BindSource?> FindWrongMountAsync(string directory, CancellationToken ct)
     {
+        directory = HostBinds.Normalize(directory);
         List<BindSource> found = await InspectAsync([directory, .. uses.FindInside(directory)], ct);
         return found.Find(source => source.FormerMountPoint.Length > 0
             && (source.Path == directory || IsInside(source.FormerMountPoint) || IsInside(source.MountPoint)));
@@ -53,7 +54,7 @@ internal sealed class BindInspector(IVolumeDirectories volumes, DirectoryUses us
     /// <summary>Accepts a directory whose files were all just restored, and so the directories inside it.</summary>
     public async Task AcceptRestoredAsync(string directory, CancellationToken ct)
     {
-        await uses.ForgetMountsAsync(directory);
+        await uses.ForgetMountsAsync(HostBinds.Normalize(directory));
         await AcceptAsync([directory], ct);
     }
 

@@ -39,12 +39,12 @@ internal sealed class DirectoryUses
     }
 
     /// <summary>Null if no task has started with the directory.</summary>
-    public Timestamp? LastUseOf(string path) => _uses.GetValueOrDefault(path)?.UsedAt;
+    public Timestamp? LastUseOf(string path) => Find(path)?.UsedAt;
 
     /// <summary>What was found at a path, with what its last use adds to that.</summary>
     public BindSource Describe(BindSource found)
     {
-        if (!_uses.TryGetValue(found.Path, out BindSource? use))
+        if (Find(found.Path) is not { } use)
         {
             return found;
         }
@@ -57,7 +57,7 @@ internal sealed class DirectoryUses
         };
     }
 
-    /// <summary>The last used paths inside a directory.</summary>
+    /// <summary>The last used paths inside a directory, whose own path is normalized.</summary>
     public IEnumerable<string> FindInside(string directory) => _uses.Values
         .Where(use => use.Path != directory && HostBinds.IsWithin(use.Path, directory))
         .OrderByDescending(static use => use.UsedAt).Take(MaxPathsInside).Select(static use => use.Path);
@@ -67,10 +67,11 @@ internal sealed class DirectoryUses
     /// </summary>
     public List<string> FindNested(string path)
     {
-        if (_uses.GetValueOrDefault(path) is { MountPoint.Length: > 0 })
+        if (Find(path) is { MountPoint.Length: > 0 })
         {
             return [];
         }
+        path = HostBinds.Normalize(path);
         List<BindSource> known = [.. _uses.Values.Where(static use => use.MountPoint.Length > 0)];
         BindSource? around = known.Where(use => HostBinds.IsWithin(path, use.Path)).MaxBy(static use => use.Path.Length);
         BindSource? inside = known.Where(use => HostBinds.IsWithin(use.Path, path)).MaxBy(static use => use.UsedAt);
@@ -81,7 +82,7 @@ internal sealed class DirectoryUses
     public Task AddAsync(List<string> paths)
     {
         var now = _time.GetUtcNow().ToTimestamp();
-        return WriteAsync(paths.ConvertAll(path => UseOf(_uses.GetValueOrDefault(path) ?? new() { Path = path }, now)));
+        return WriteAsync(paths.ConvertAll(path => UseOf(Find(path) ?? new() { Path = path }, now)));
     }
 
     /// <summary>Adds the uses of the directories that differ from the last ones at their paths, unless they are the wrong ones.</summary>
@@ -91,19 +92,20 @@ internal sealed class DirectoryUses
         var now = _time.GetUtcNow().ToTimestamp();
         IEnumerable<BindSource> changed =
             from source in described
-            let last = _uses.GetValueOrDefault(source.Path)
+            let last = Find(source.Path)
             where source is { MountPoint.Length: > 0, FormerMountPoint: "" } && !UseOf(source, last?.UsedAt).Equals(last)
             select UseOf(source, now);
         return WriteAsync([.. changed]);
     }
 
     /// <summary>Adds the uses of the directories that have none recorded.</summary>
-    public Task AddMissedAsync(IEnumerable<BindSource> uses) => WriteAsync([.. uses.Where(use => LastUseOf(use.Path) is null)]);
+    public Task AddMissedAsync(IEnumerable<BindSource> uses) =>
+        WriteAsync([.. uses.Where(use => LastUseOf(use.Path) is null).Select(static use => UseOf(use, use.UsedAt))]);
 
     /// <summary>Makes the present directory the expected one. That is no use, because no task may follow.</summary>
     public Task AcceptAsync(BindSource found) => WriteAsync([new(UseOf(found, LastUseOf(found.Path))) { IsAccepted = true }]);
 
-    /// <summary>Forgets on which mounts the paths in a directory were.</summary>
+    /// <summary>Forgets on which mounts the paths in a directory were. Its own path is normalized.</summary>
     public Task ForgetMountsAsync(string directory)
     {
         IEnumerable<BindSource> inside = _uses.Values.Where(use => HostBinds.IsWithin(use.Path, directory));
@@ -115,7 +117,7 @@ internal sealed class DirectoryUses
 
     private static BindSource UseOf(BindSource source, Timestamp? usedAt) => new()
     {
-        Path = source.Path,
+        Path = HostBinds.Normalize(source.Path),
         UsedAt = usedAt,
         Kind = source.Kind,
         IsSharedOrInMemory = source.IsSharedOrInMemory,
@@ -124,6 +126,8 @@ internal sealed class DirectoryUses
         MountPoint = source.MountPoint,
         MountCreatedAt = source.MountCreatedAt,
     };
+
+    private BindSource? Find(string path) => _uses.GetValueOrDefault(HostBinds.Normalize(path));
 
     private async Task WriteAsync(List<BindSource> uses)
     {

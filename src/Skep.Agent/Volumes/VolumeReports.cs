@@ -37,7 +37,7 @@ internal sealed class VolumeReports(
 
     /// <summary>The paths that the leader checks. Global services have no slots, and use the directories of each node.</summary>
     public static List<string> BindsOf(SwarmTask task) =>
-        task.Slot > 0 || task.JobIteration is not null ? HostBinds.PathsOf(task.Spec) : [];
+        task.Slot > 0 || task.JobIteration is not null ? HostBinds.CheckedPathsOf(task.Spec) : [];
 
     /// <summary>
     /// Reports all volumes for as long as a session lasts: at its start, after the engine's events, and periodically.

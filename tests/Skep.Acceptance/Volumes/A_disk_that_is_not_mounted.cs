@@ -107,6 +107,29 @@ public sealed class A_disk_that_is_not_mounted
         }
     }
 
+    [Fact]
+    public async Task Is_noticed_behind_a_volume_that_names_it_as_its_device()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        string compose = Compose.Replace("${FILES}:/data", "data:/data", StringComparison.Ordinal)
+            + "\nvolumes: { data: { driver: local, driver_opts: { type: none, o: bind, device: '${FILES}' } } }";
+        using var project = new Project(c, "shop", compose);
+        string mountPoint = project.PathOf("mnt"), mount = $"mount --bind {project.PathOf("disk")} {mountPoint}";
+        project.Write("mnt/files/log", "old\n");
+        project.Write("disk/files/log", "current\n");
+        project.Write(".env", $"FILES={mountPoint}/files");
+        await c[1].Machine.RunAsync(mount);
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+        _ = (await project.StackAsync(c[1], "stop", "shop")).Ok;
+
+        await c[1].Machine.RunAsync($"umount --lazy {mountPoint}");
+        _ = (await project.StackAsync(c[1], "start", "shop", "--detach")).Ok;
+
+        await c.UntilPrintsAsync($"{mountPoint} is not mounted on node-1", "service", "why", "shop_uploads");
+        await c[1].Machine.RunAsync(mount);
+        await c.UntilPrintsAsync("^current\nstarted\nstarted\n$", "exec", "shop_uploads.1", "cat", "/data/log");
+    }
+
     private static async Task AddRepositoryAsync(LanCluster c, Project project)
     {
         project.Write("passphrase", "correct horse");

@@ -91,6 +91,16 @@ public sealed class DirectoryUsesTests : IDisposable
         Assert.Equal(nested, string.Join(',', Open().FindNested(path)));
     }
 
+    [Theory]
+    [InlineData("/srv/a", "/srv//a")]
+    [InlineData("/srv/./a", "/srv/a")]
+    public async Task The_spelling_of_a_path_does_not_matter(string used, string now)
+    {
+        await Open().AddMountsAsync([new() { Path = used, MountPoint = "/srv" }]);
+
+        Assert.Equal("/srv", Open().Describe(new() { Path = now, Kind = Kind.Directory, MountPoint = "/" }).FormerMountPoint);
+    }
+
     [Fact]
     public async Task A_start_that_no_manager_has_checked_does_not_replace_a_missing_mount()
     {

@@ -229,19 +229,7 @@ internal sealed class BindReview
             + $"To move the service instead: {move}";
     }
 
-    private string? WhyWaitForMount(IEnumerable<BindSource> sources)
-    {
-        BindSource? wrong = sources.FirstOrDefault(BindSources.HasWrongMount);
-        if (IsRunning || wrong is null)
-        {
-            return null;
-        }
-        string path = UserText.Short(wrong.Path);
-        string accept = wrong.Kind == Kind.Missing
-            ? $"To start with an empty directory instead, create {path}, and the file {AcceptFile.Name} in it"
-            : $"To start with what is there now instead, create the file {AcceptFile.Name} in {path}";
-        return $"waiting, because {wrong.DescribeWrongMount(_node)}, and the task continues. {accept}";
-    }
+    private string? WhyWaitForMount(IEnumerable<BindSource> sources) => IsRunning ? null : sources.WhyWaitForMount(_node);
 
     // The task of a service that is not pinned then goes to another node.
     private bool IsRejectedByEngine(BindSource source) =>

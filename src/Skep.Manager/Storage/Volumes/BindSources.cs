@@ -14,6 +14,20 @@ internal static class BindSources
     /// <summary>Whether the path leads to another file system than at its last use, and nobody has accepted that.</summary>
     public static bool HasWrongMount(this BindSource source) => source.FormerMountPoint.Length > 0;
 
+    /// <summary>Why a task must not start with these directories; null if their mounts are right.</summary>
+    public static string? WhyWaitForMount(this IEnumerable<BindSource> sources, Node node)
+    {
+        if (sources.FirstOrDefault(HasWrongMount) is not { } wrong)
+        {
+            return null;
+        }
+        string path = UserText.Short(wrong.Path);
+        string accept = wrong.Kind == BindSource.Types.Kind.Missing
+            ? $"To start with an empty directory instead, create {path}, and the file {AcceptFile.Name} in it"
+            : $"To start with what is there now instead, create the file {AcceptFile.Name} in {path}";
+        return $"waiting, because {wrong.DescribeWrongMount(node)}, and the task continues. {accept}";
+    }
+
     /// <summary>The fault and its fix.</summary>
     public static string DescribeWrongMount(this BindSource source, Node node)
     {

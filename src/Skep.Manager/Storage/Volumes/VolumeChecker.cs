@@ -71,9 +71,10 @@ internal sealed partial class VolumeChecker(
             BindSearch found = others.Count == 0 ? BindSearch.None : await search(others, paths, ct);
             await store.UpdateAsync(tx => needsPerson = BindReview.Of(tx, node, report)?.Write(tx, found, ofBinds) == true, ct);
         }
-        if (ofBinds.WaitReason.Length == 0 && store.Read(view => WhyWaitForTwin(view, node, report)) is { } twin)
+        if (ofBinds.WaitReason.Length == 0
+            && store.Read(view => WhyWaitForDevice(view, node, report) ?? WhyWaitForTwin(view, node, report)) is { } reason)
         {
-            (ofBinds.WaitReason, needsPerson) = (twin, true);
+            (ofBinds.WaitReason, needsPerson) = (reason, true);
         }
         await NoteWaitAsync(node, report.TaskId, needsPerson ? ofBinds.WaitReason : "", ct);
         await ReviewAsync(node, report.Volumes, ct);
@@ -82,6 +83,17 @@ internal sealed partial class VolumeChecker(
         instructions.IsProvisional = report.ImageVolumes.Count + report.BindSources.Count > 0
             && !store.Read(static view => FinalizedRelease.Has(view, Feature.FoundData));
         return instructions;
+    }
+
+    // The identity of a volume with the option device is in the engine's directory, so it stays when the disk of its files is missing.
+    private static string? WhyWaitForDevice(IStoreView view, Node node, VolumeReport report)
+    {
+        if (view.Get<SwarmTask>(report.TaskId) is not { } task || !task.IsWanted() || task.Observed() == TaskState.Running)
+        {
+            return null;
+        }
+        HashSet<string> devices = [.. HostBinds.DevicesOf(task.Spec).Select(static device => device.Path)];
+        return report.BindSources.Where(source => devices.Contains(source.Path)).WhyWaitForMount(node);
     }
 
     // Other containers may share a task's data. One with its image and command is the same server, such as a leftover of Compose.

@@ -26,8 +26,9 @@ def kazoo(server, user, password):
 def through_kazoo(server, root):
     queen, bee = kazoo(server, "queen", "royal jelly"), kazoo(server, "bee", "honey")
     queen.start(timeout=15)
-    bee.start(timeout=15)
     queen.create(root)
+    # Only after a response is the first login complete. Logins that overlap share a user name in ZooKeeper (ZOOKEEPER-4839).
+    bee.start(timeout=15)
     queen.create(root + "/hers", b"brood", acl=[make_acl("sasl", "queen", all=True)])
     print(queen.get(root + "/hers")[0])
     for call in (lambda: bee.get(root + "/hers"), lambda: bee.create(root + "/all", acl=[make_acl("auth", "", all=True)])):

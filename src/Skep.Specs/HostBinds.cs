@@ -26,12 +26,11 @@ public static class HostBinds
     public static List<string> PathsOf(TaskSpec? spec) => [.. WrittenBy(spec).Select(static bind => bind.Path).Distinct()];
 
     /// <summary>The paths that the option <c>device</c> of writable local volumes names, with their paths in the task.</summary>
-    public static IEnumerable<(string Path, string Target)> DevicesOf(TaskSpec? spec) =>
-        from mount in spec?.Container?.Mounts ?? []
-        where NamedVolumes.IsLocal(mount) && !mount.Readonly
-        let device = mount.VolumeOptions?.DriverConfig?.Options.GetValueOrDefault("device")
-        where device is ['/', _, ..]
-        select (device.TrimEnd('/'), mount.Target);
+    public static IEnumerable<(string Path, string Target)> DevicesOf(TaskSpec? spec) => DevicesAmong(spec?.Container?.Mounts ?? []);
+
+    /// <summary>Those of the devices that are directories, which the task has as a whole.</summary>
+    public static IEnumerable<(string Path, string Target)> BoundDevicesOf(TaskSpec spec) =>
+        DevicesAmong(spec.Container.Mounts.Where(IsWholeBind)).Where(static device => MayHaveData(device.Path)).Take(MaxPerTask);
 
     /// <summary>The paths whose mounts are checked before a task starts.</summary>
     public static List<string> CheckedPathsOf(TaskSpec? spec) =>
@@ -65,6 +64,16 @@ public static class HostBinds
     /// <summary>Whether a mount asks the engine to create a path whenever it is missing.</summary>
     public static bool IsCreatedByEngine(TaskSpec spec, string path) =>
         spec.Container.Mounts.Any(mount => mount.BindOptions?.Createmountpoint == true && mount.Source.TrimEnd('/') == path);
+
+    private static IEnumerable<(string Path, string Target)> DevicesAmong(IEnumerable<Mount> mounts) =>
+        from mount in mounts
+        where NamedVolumes.IsLocal(mount) && !mount.Readonly
+        let device = mount.VolumeOptions?.DriverConfig?.Options.GetValueOrDefault("device")
+        where device is ['/', _, ..]
+        select (device.TrimEnd('/'), mount.Target);
+
+    private static bool IsWholeBind(Mount mount) => mount.VolumeOptions is { Subpath: "", DriverConfig.Options: var options }
+        && options.GetValueOrDefault("o", "").Split(',').Any(static option => option is "bind" or "rbind");
 
     private static bool MayHaveData(string path) => path is ['/', _, ..] && !path.Contains("{{", StringComparison.Ordinal)
         && !SystemDirectories.Any(system => $"{path}/".StartsWith(system, StringComparison.Ordinal));

@@ -1,6 +1,7 @@
 using System.IO.Enumeration;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
+using Skep.Linux;
 using Skep.Storage.Trees;
 using Skep.V1;
 using Kind = Skep.V1.BindSource.Types.Kind;
@@ -23,8 +24,8 @@ public static class HostDirectory
         0x0BD00BD0, 0x5346414F, 0x01161970, 0x7461636F, 0x01021994, 0x858458F6,
     ];
 
-    /// <exception cref="IOException">The path cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">swarmd may not read it.</exception>
+    /// <exception cref="IOException">The path cannot be read; see <see cref="IsDenied"/>.</exception>
+    /// <exception cref="UnauthorizedAccessException">swarmd may not list it.</exception>
     public static BindSource Inspect(string path)
     {
         string nearest = NearestEntry(path);
@@ -64,6 +65,20 @@ public static class HostDirectory
         return BirthTimeOf(directory.Status);
     }
 
+    /// <summary>Whether an error of this class is a lack of permission, and not a fault of the file system.</summary>
+    public static bool IsDenied(Exception error) => error is UnauthorizedAccessException or IOException { HResult: Libc.EACCES };
+
+    /// <summary>What tells a directory from all others that are in use. Null if the path leads to none.</summary>
+    public static (ulong FileSystem, ulong Inode)? IdentityOf(string path)
+    {
+        if (!Directory.Exists(path))
+        {
+            return null;
+        }
+        using var directory = Inode.OpenRoot(path);
+        return (directory.Status.FileSystem, directory.Status.Number);
+    }
+
     /// <summary>Whether a path ends at a symbolic link whose target is missing, such as one to a disk that is not mounted.</summary>
     public static bool HasBrokenLink(string path) => IsBrokenLink(NearestEntry(path));
 
@@ -81,11 +96,13 @@ public static class HostDirectory
     // The enumeration is breadth-first.
     private static DateTimeOffset LatestChange(string path)
     {
-        var times = new FileSystemEnumerable<DateTimeOffset>(path, static (ref entry) => entry.LastWriteTimeUtc, Recursive)
+        DateTimeOffset latest = Directory.GetLastWriteTimeUtc(path);
+        using var times = new ChangeTimes(path);
+        for (int count = 0; count < MaxEntries && times.MoveNext(); count++)
         {
-            ShouldRecursePredicate = static (ref entry) => !entry.Attributes.HasFlag(FileAttributes.ReparsePoint),
-        };
-        return times.Take(MaxEntries).Append(Directory.GetLastWriteTimeUtc(path)).Max();
+            latest = times.Current > latest ? times.Current : latest;
+        }
+        return latest;
     }
 
     private static bool IsLocal(Inode directory)
@@ -93,5 +110,16 @@ public static class HostDirectory
         Span<long> status = stackalloc long[32];
         directory.Check(FileCalls.FileSystemStatus(directory.Descriptor, status), "inspect the file system of");
         return !NotLocal.Contains(status[0]);
+    }
+
+    private sealed class ChangeTimes(string path) : FileSystemEnumerator<DateTimeOffset>(path, Recursive)
+    {
+        protected override DateTimeOffset TransformEntry(ref FileSystemEntry entry) => entry.LastWriteTimeUtc;
+
+        protected override bool ShouldRecurseIntoEntry(ref FileSystemEntry entry) =>
+            !entry.Attributes.HasFlag(FileAttributes.ReparsePoint);
+
+        // An unreadable subdirectory, such as one whose path is too long, must not keep a task from starting.
+        protected override bool ContinueOnError(int error) => true;
     }
 }

@@ -32,4 +32,23 @@ public sealed class HostDirectoryTests : IDisposable
 
         Assert.Equal(withoutLink, HostDirectory.Inspect(link).Kind);
     }
+
+    [Fact]
+    public void A_directory_keeps_its_identity_under_another_name()
+    {
+        (string data, string link, string renamed) = (PathOf("data"), PathOf("link"), PathOf("renamed"));
+        Directory.CreateDirectory(data);
+        File.CreateSymbolicLink(link, data);
+        (ulong, ulong)? identity = HostDirectory.IdentityOf(link);
+
+        Directory.Move(data, renamed);
+
+        Assert.NotNull(identity);
+        Assert.Equal(identity, HostDirectory.IdentityOf(renamed));
+        Assert.Null(HostDirectory.IdentityOf(link));
+        Directory.CreateDirectory(data);
+        Assert.NotEqual(identity, HostDirectory.IdentityOf(link));
+
+        string PathOf(string name) => Path.Combine(_directory, name);
+    }
 }

@@ -4,7 +4,10 @@ namespace Skep.Agent.Executors;
 
 /// <summary>One line of <c>/proc/PID/mountinfo</c>.</summary>
 /// <param name="Root">The directory of the file system that is mounted.</param>
-internal sealed record MountEntry(string Id, string ParentId, string Root, string Point, string Type, string[] Options);
+internal sealed record MountEntry(string Id, string ParentId, string Root, string Point, string Type, string[] Options)
+{
+    public bool IsDeleted => Root.EndsWith("//deleted", StringComparison.Ordinal);
+}
 
 /// <summary>Reads the mounts of a process; see proc_pid_mountinfo(5).</summary>
 internal static partial class MountTable

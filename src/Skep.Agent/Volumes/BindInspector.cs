@@ -14,18 +14,14 @@ internal sealed class BindInspector(IVolumeDirectories volumes, DirectoryUses us
         List<BindSource> found = await DescribeAsync(paths, ct);
         foreach (BindSource source in found)
         {
-            if (uses.FindNested(source.Path) is [_, ..] nested)
+            BindSource? wrongNested = await FindWrongNestedAsync(source, ct);
+            if (wrongNested is not null)
             {
-                source.FormerMountPoint = FormerMountPointOf(source, await DescribeAsync(nested, ct));
-            }
-            if (MountRule.HasCurrentAcceptFile(source, time.GetUtcNow()))
-            {
-                await AcceptAsync(source);
-                (source.FormerMountPoint, source.IsAccepted) = ("", true);
+                source.FormerMountPoint = wrongNested.FormerMountPoint;
             }
             if (source.AcceptedAt is not null)
             {
-                DeleteAcceptFile(source.Path);
+                await ConsumeAcceptFileAsync(source, (wrongNested?.UsedAt ?? source.UsedAt)?.ToDateTimeOffset());
             }
         }
         return found;
@@ -59,8 +55,25 @@ internal sealed class BindInspector(IVolumeDirectories volumes, DirectoryUses us
     }
 
     // A path that leads to the same file system as a wrong one inside or around it is wrong too.
-    private static string FormerMountPointOf(BindSource source, List<BindSource> nested) =>
-        nested.Find(other => other.FormerMountPoint.Length > 0 && other.MountPoint == source.MountPoint)?.FormerMountPoint ?? "";
+    private async Task<BindSource?> FindWrongNestedAsync(BindSource source, CancellationToken ct)
+    {
+        List<BindSource> nested = uses.FindNested(source.Path) is [_, ..] paths ? await DescribeAsync(paths, ct) : [];
+        return nested.Find(other => other.FormerMountPoint.Length > 0 && other.MountPoint == source.MountPoint);
+    }
+
+    private async Task ConsumeAcceptFileAsync(BindSource source, DateTimeOffset? usedAt)
+    {
+        if (MountRule.IsAcceptFileCurrent(source.AcceptedAt.ToDateTimeOffset(), usedAt, time.GetUtcNow()))
+        {
+            await AcceptAsync(source);
+            (source.FormerMountPoint, source.IsAccepted) = ("", true);
+        }
+        else
+        {
+            VolumeLog.AcceptFileIgnored(logger, source.Path);
+        }
+        DeleteAcceptFile(source.Path);
+    }
 
     private async Task<List<BindSource>> DescribeAsync(IEnumerable<string> paths, CancellationToken ct) =>
         (await volumes.InspectPathsAsync(paths, ct)).ConvertAll(uses.Describe);

@@ -10,6 +10,8 @@ namespace Skep.Agent.Volumes;
 /// </summary>
 internal static class MountRule
 {
+    private static readonly TimeSpan Recently = TimeSpan.FromMinutes(10);
+
     public static bool HasChanged(BindSource found, BindSource use)
     {
         if (found.MountPoint.Length == 0 || use.MountPoint.Length == 0 || IsSameDirectory(found, use))
@@ -24,15 +26,10 @@ internal static class MountRule
     }
 
     /// <summary>A file from before the last use does not count, because it may be in a copy that a mount has hidden since.</summary>
-    public static bool HasCurrentAcceptFile(BindSource found, DateTimeOffset now)
+    public static bool IsAcceptFileCurrent(DateTimeOffset modifiedAt, DateTimeOffset? usedAt, DateTimeOffset now)
     {
-        if (found.AcceptedAt is null)
-        {
-            return false;
-        }
-        var usedAt = found.UsedAt?.ToDateTimeOffset();
         bool wasClockSetBack = usedAt > now;
-        return usedAt is null || wasClockSetBack || found.AcceptedAt.ToDateTimeOffset() > usedAt;
+        return usedAt is null || modifiedAt > usedAt || (wasClockSetBack && (now - modifiedAt).Duration() < Recently);
     }
 
     // Inode numbers repeat on other disks, and birth times within a tick of the kernel's clock.

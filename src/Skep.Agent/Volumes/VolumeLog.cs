@@ -30,4 +30,7 @@ internal static partial class VolumeLog
 
     [LoggerMessage(8948, LogLevel.Warning, "cannot delete the file that accepts directory {Path}: {Reason}")]
     public static partial void AcceptFileNotDeleted(ILogger logger, string path, string reason);
+
+    [LoggerMessage(8949, LogLevel.Warning, "the file that accepts directory {Path} has no effect, because it is from before the last use")]
+    public static partial void AcceptFileIgnored(ILogger logger, string path);
 }

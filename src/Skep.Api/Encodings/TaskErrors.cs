@@ -52,6 +52,7 @@ public static class TaskErrors
 
     private const string CannotSetLimit = ": this node cannot set this limit: ";
     private const string NotResponding = " is not responding: ";
+    private const string RepairFileSystem = ". Repair it, or mount it again";
     private const string StartTimeoutPrefix = "the start timed out: ";
     private const string ExitPrefix = "task: non-zero exit";
 
@@ -89,6 +90,11 @@ public static class TaskErrors
 
     public static bool IsEngineUnresponsive(string error) =>
         error.Contains("the engine at ", StringComparison.Ordinal) && error.Contains(NotResponding, StringComparison.Ordinal);
+
+    public static string FileSystemFault(string path, string fault) =>
+        $"the file system of {UserText.Short(path)} {fault}{RepairFileSystem}";
+
+    public static bool IsFileSystemFault(string error) => error.EndsWith(RepairFileSystem, StringComparison.Ordinal);
 
     /// <summary>Whether a task is RUNNING, and its node does not know better.</summary>
     public static bool IsAlive(TaskStatus? status) => status?.State == Docker.Swarmkit.V1.TaskState.Running

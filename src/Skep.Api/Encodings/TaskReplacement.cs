@@ -10,9 +10,13 @@ public static class TaskReplacement
 {
     private const string Advice = "Replace the task";
 
-    public static string Advise(SwarmTask task) => task.ServiceId.Length > 0
-        ? $"{Advice}: swarmctl service update {task.ServiceAnnotations?.Name} --force"
-        : $"{Advice} through its framework";
+    public static string Advise(SwarmTask task) => Advice + How(task);
+
+    /// <summary>For a fault that has a better fix.</summary>
+    public static string AdviseOnlyIf(SwarmTask task, string condition) => $"{Advice} only if {condition}{How(task)}";
 
     public static bool IsAdvisedIn(string error) => error.Contains(Advice, StringComparison.Ordinal);
+
+    private static string How(SwarmTask task) =>
+        task.ServiceId.Length > 0 ? $": swarmctl service update {task.ServiceAnnotations?.Name} --force" : " through its framework";
 }

@@ -48,7 +48,7 @@ internal sealed class Inode : IDisposable
     public static Inode OpenRoot(string directory) =>
         OpenAt(CurrentDirectory, Encoding.UTF8.GetBytes(directory + "/.\0"), PathOnly) is >= 0 and var descriptor
             ? new(descriptor, [], 0)
-            : throw new IOException($"cannot open {directory}: {Marshal.GetLastPInvokeErrorMessage()}");
+            : throw new IOException($"cannot open {directory}: {Marshal.GetLastPInvokeErrorMessage()}", LastError);
 
     /// <summary>Checks that a name stays in its directory, and terminates it for a system call.</summary>
     public static byte[] Checked(ReadOnlySpan<byte> name) =>

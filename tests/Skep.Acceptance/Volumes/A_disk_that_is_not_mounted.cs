@@ -14,6 +14,9 @@ public sealed class A_disk_that_is_not_mounted
             deploy: { update_config: { monitor: 1s } }
         """;
 
+    private static readonly string ComposeWithDevice = Compose.Replace("${FILES}:/data", "data:/data", StringComparison.Ordinal)
+        + "\nvolumes: { data: { driver: local, driver_opts: { type: none, o: bind, device: '${FILES}' } } }";
+
     [Fact]
     public async Task Keeps_tasks_jobs_and_backups_from_the_old_copy_beneath_it()
     {
@@ -111,9 +114,7 @@ public sealed class A_disk_that_is_not_mounted
     public async Task Is_noticed_behind_a_volume_that_names_it_as_its_device()
     {
         await using LanCluster c = await LanCluster.StartAsync(1);
-        string compose = Compose.Replace("${FILES}:/data", "data:/data", StringComparison.Ordinal)
-            + "\nvolumes: { data: { driver: local, driver_opts: { type: none, o: bind, device: '${FILES}' } } }";
-        using var project = new Project(c, "shop", compose);
+        using var project = new Project(c, "shop", ComposeWithDevice);
         string mountPoint = project.PathOf("mnt"), mount = $"mount --bind {project.PathOf("disk")} {mountPoint}";
         project.Write("mnt/files/log", "old\n");
         project.Write("disk/files/log", "current\n");
@@ -127,6 +128,48 @@ public sealed class A_disk_that_is_not_mounted
 
         await c.UntilPrintsAsync($"{mountPoint} is not mounted on node-1", "service", "why", "shop_uploads");
         await c[1].Machine.RunAsync(mount);
+        await c.UntilPrintsAsync("^current\nstarted\nstarted\n$", "exec", "shop_uploads.1", "cat", "/data/log");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Is_reported_under_a_running_task_until_its_path_leads_to_the_same_files_again(bool isDevice)
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        using var project = new Project(c, "shop", isDevice ? ComposeWithDevice : Compose);
+        string files = project.PathOf("files");
+        project.Write("files/log", "current\n");
+        project.Write("disk/log", "old\n");
+        project.Write(".env", $"FILES={files}");
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+
+        await c[1].Machine.RunAsync($"mount --bind {project.PathOf("disk")} {files}");
+
+        await c.UntilPrintsAsync($"{files} on the node is no longer the directory that the container", "service", "why", "shop_uploads");
+        Assert.Contains("reports a problem with task shop_uploads.1", await c.Skep.OkAsync("cluster", "status"), StringComparison.Ordinal);
+        await c[1].Machine.RunAsync($"umount {files}");
+        await c.UntilPrintsAsync("1 of 1 tasks running; converged", "service", "why", "shop_uploads");
+        Assert.Equal("current\nstarted\n", await c.Skep.OkAsync("exec", "shop_uploads.1", "cat", "/data/log"));
+    }
+
+    [Fact]
+    public async Task Keeps_a_task_waiting_while_its_file_system_has_failed()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        using var project = new Project(c, "shop", Compose);
+        string files = project.PathOf("files");
+        project.Write("files/log", "current\n");
+        project.Write(".env", $"FILES={files}");
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+        _ = (await project.StackAsync(c[1], "stop", "shop")).Ok;
+
+        // A FUSE file system whose server has exited.
+        await c[1].Machine.RunAsync($"mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 dead {files} 3<>/dev/fuse");
+        _ = (await project.StackAsync(c[1], "start", "shop", "--detach")).Ok;
+
+        await c.UntilPrintsAsync($"the file system of {files} has failed.*mount it again", "cluster", "status");
+        await c[1].Machine.RunAsync($"umount {files}");
         await c.UntilPrintsAsync("^current\nstarted\nstarted\n$", "exec", "shop_uploads.1", "cat", "/data/log");
     }
 

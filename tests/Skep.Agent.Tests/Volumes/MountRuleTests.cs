@@ -60,11 +60,13 @@ public sealed class MountRuleTests
     [InlineData(40, 50, true)]
     [InlineData(25, 50, false)] // it was made before the last use, in a copy that the mount has hidden since
     [InlineData(25, 26, true)] // the clock was set back
-    public void A_file_accepts_the_change_if_it_is_newer_than_the_last_use(int acceptedAt, int now, bool isAccepted)
+    [InlineData(-1_000, 26, false)] // and the file is left over
+    [InlineData(25, -1_000, false)] // a machine without a battery has booted with the clock at its start
+    public void A_file_accepts_the_change_if_it_is_newer_than_the_last_use(int modifiedAt, int now, bool isAccepted)
     {
-        var found = new BindSource { UsedAt = Use.UsedAt, AcceptedAt = new() { Seconds = acceptedAt } };
+        Assert.Equal(isAccepted, MountRule.IsAcceptFileCurrent(At(modifiedAt), Use.UsedAt.ToDateTimeOffset(), At(now)));
 
-        Assert.Equal(isAccepted, MountRule.HasCurrentAcceptFile(found, DateTimeOffset.FromUnixTimeSeconds(now)));
+        static DateTimeOffset At(int seconds) => DateTimeOffset.FromUnixTimeSeconds(seconds);
     }
 
     private static BindSource Directory(string mountPoint, int mountCreatedAt, int createdAt) => new()

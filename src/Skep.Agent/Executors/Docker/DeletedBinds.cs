@@ -10,10 +10,7 @@ namespace Skep.Agent.Executors.Docker;
 /// </summary>
 internal sealed class DeletedBinds(SwarmTask task)
 {
-    // The kernel appends this to the root of such a mount; see proc_pid_mountinfo(5).
-    private const string DeletedSuffix = "//deleted";
-
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
 
     private readonly List<SpecMount> _binds = [.. task.Spec.Container.Mounts.Where(static m => m.Type == SpecMount.Types.Type.Bind)];
 
@@ -65,11 +62,7 @@ internal sealed class DeletedBinds(SwarmTask task)
     {
         try
         {
-            IEnumerable<string> mountPoints =
-                from mount in MountTable.Of(pid)
-                where mount.Root.EndsWith(DeletedSuffix, StringComparison.Ordinal)
-                select mount.Point;
-            return [.. mountPoints];
+            return [.. MountTable.Of(pid).Where(static mount => mount.IsDeleted).Select(static mount => mount.Point)];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Skep.Linux;
 
 namespace Skep.Agent.Executors.Docker;
 
@@ -22,7 +23,7 @@ internal sealed class DiskInspections(TimeProvider time)
             return null;
         }
         _hanging.TryRemove(volume, out _);
-        Task<T> reading = Task.Run(inspect, ct);
+        Task<T> reading = BlockingWork.RunAsync(inspect);
         try
         {
             return await reading.WaitAsync(Timeout, time, ct);

@@ -34,6 +34,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private readonly ContainerOverlays _overlays;
     private readonly ContainerMounts _mounts;
     private readonly DeletedBinds _deletedBinds;
+    private readonly DisplacedBinds _displacedBinds;
     private readonly ContainerCreation _creation;
     private readonly ContainerEngineApi _engineApi;
     private readonly SharedNetwork? _sharedNetwork;
@@ -55,6 +56,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         _files = new ContainerFiles(services.Engine, _name);
         _mounts = new ContainerMounts(task, dependencies, _overlays, services);
         _deletedBinds = new DeletedBinds(task);
+        _displacedBinds = new DisplacedBinds(task, services);
         _engineApi = new ContainerEngineApi(task, services);
         _creation = new ContainerCreation(_name, task, _watch, _overlays, services);
         _stop = new ContainerStop(_name, task.Id, _watch, services) { Grace = GraceOf(task) };
@@ -256,12 +258,12 @@ internal sealed class DockerController : IController, IReachableController, IExe
             bool needsPortRules = await _services.PodmanPorts.NeedsRulesAsync(container, ct)
                 && TaskNetwork.Overlays(_task) is not [{ Network.IsInternal: true }, ..];
             bool lacksPortRules = needsPortRules && await _services.PodmanPorts.LacksRulesAsync(container);
-            await _dependencies.ReportProblemAsync(FindProblem(inspection, lacksPortRules));
+            await _dependencies.ReportProblemAsync(await FindProblemAsync(inspection, lacksPortRules, ct));
             TimeSpan?[] nextChecks =
             [
                 _sharedNetwork is null ? _health.PollInterval : SharedNetwork.CheckInterval,
                 needsPortRules ? PodmanPorts.CheckInterval : null,
-                _deletedBinds.CheckInterval,
+                _deletedBinds.CheckInterval ?? _displacedBinds.CheckInterval,
                 await _healthTimer.RunIfDueAsync(container, ct),
             ];
             await _watch.NextAsync(inspection, ct, nextChecks.Min());
@@ -375,11 +377,17 @@ internal sealed class DockerController : IController, IReachableController, IExe
         ExitCode = (int)container.State!.ExitCode,
     };
 
-    private string FindProblem(Inspection inspection, bool lacksPortRules)
+    private async Task<string> FindProblemAsync(Inspection inspection, bool lacksPortRules, CancellationToken ct)
     {
         if (_health.IsFailingMember(inspection.Container))
         {
             return _health.DescribeFailingCheck(inspection.Container!);
+        }
+
+        // It comes first, because the advice for the other faults would abandon the files that the task has written.
+        if (await _displacedBinds.FindAsync(inspection.Container, ct) is { } displaced)
+        {
+            return displaced;
         }
 
         // A running task may still be of use, and an upgrade alone restarts nothing. So the user decides when it is replaced.

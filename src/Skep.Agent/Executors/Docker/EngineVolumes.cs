@@ -72,7 +72,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         foreach (string path in paths)
         {
             BindSource? inspected = isVisible ? await services.Disks.RunAsync(path, () => InspectPath(path), ct) : new() { Path = path };
-            found.Add(inspected ?? throw new TaskTemporaryException($"the file system of {UserText.Short(path)} does not respond"));
+            found.Add(inspected ?? throw new TaskTemporaryException(TaskErrors.FileSystemFault(path, "does not respond")));
         }
         if (found.Exists(static source => source.HasData || source.Kind == BindSource.Types.Kind.Other))
         {
@@ -242,10 +242,15 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
             }
             return source;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (HostDirectory.IsDenied(e))
         {
+            // An application may keep its directory to itself, as on an NFS export that squashes root.
             DockerLog.VolumeNotRead(services.Logger, path, e.Message);
             return new() { Path = path };
+        }
+        catch (IOException e)
+        {
+            throw new TaskTemporaryException(TaskErrors.FileSystemFault(path, $"has failed ({e.Message})"), e);
         }
     }
 

@@ -96,7 +96,7 @@ internal sealed class WhySnapshot(
 
     /// <summary>What is wrong with the data for which a task waits on its node, or null.</summary>
     public VolumeWait? VolumeFaultOf(SwarmTask task) => task.IsWanted() && task.Observed() is >= TaskState.Assigned and <= TaskState.Ready
-        ? store.Read(view => VolumeFaults.Of(view, task) ?? VolumeFaults.OfWait(view, task))
+        ? store.Read(view => VolumeFaults.OfFileSystem(view, task) ?? VolumeFaults.Of(view, task) ?? VolumeFaults.OfWait(view, task))
         : null;
 
     /// <summary>What frameworks have reserved on nodes.</summary>

@@ -61,6 +61,12 @@ internal static class VolumeFaults
     public static VolumeWait? OfWait(IStoreView view, SwarmTask task) =>
         ServiceData.WaitOf(view, task) is { Length: > 0 } reason ? new(reason, Advice: "") : null;
 
+    /// <summary>The failed file system that keeps a node from reporting a task's directories; null if there is none.</summary>
+    public static VolumeWait? OfFileSystem(IStoreView view, SwarmTask task) =>
+        TaskErrors.IsFileSystemFault(task.Status.Err) && view.Get<Node>(task.NodeId) is { } node
+            ? new($"{UserText.Short(ObjectNames.Of(node))} is {task.Status.Err}", Advice: "")
+            : null;
+
     /// <summary>The fault of a copy in one word; empty if it has none.</summary>
     public static string NameOf(StoredVolumeCopy copy, Node? node) => FaultOf(copy, node) switch
     {

@@ -29,6 +29,9 @@ internal sealed partial class DataPlaneFeed(
 {
     internal static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
+    /// <summary>How often the statistics are read while nothing changes.</summary>
+    internal static readonly TimeSpan StatsPeriod = TimeSpan.FromSeconds(30);
+
     private const int MaxResponseBytes = 32 * 1024 * 1024;
     private const int MaxAttempts = 3;
 
@@ -43,8 +46,9 @@ internal sealed partial class DataPlaneFeed(
 
     private readonly Channel<bool> _wake =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly SilentBackends _silent = new();
     private volatile IReadOnlyList<EdgePort>? _ports;
-    private (IReadOnlyList<EdgePort> Ports, DataPlaneTable Table)? _settled;
+    private (IReadOnlyList<EdgePort> Ports, DataPlaneTable Table, long At)? _settled;
     private volatile IReadOnlyList<NetworkProblem> _problems = [];
 
     public IReadOnlyList<NetworkProblem> Problems => _problems;
@@ -125,11 +129,13 @@ internal sealed partial class DataPlaneFeed(
         for (int attempt = 1; ; attempt++)
         {
             DataPlaneTable current = await dataPlane.TableAsync(new(), Call());
-            if (_settled is { } settled && settled.Ports == ports && settled.Table.Equals(current))
+            if (_settled is { } settled && settled.Ports == ports && settled.Table.Equals(current)
+                && time.GetElapsedTime(settled.At) < StatsPeriod)
             {
                 return [];
             }
-            var wanted = new EdgeTable(settings, clusterId, ports, current, await dataPlane.StatsAsync(new(), Call()));
+            DataPlaneStats stats = await dataPlane.StatsAsync(new(), Call());
+            var wanted = new EdgeTable(settings, clusterId, ports, current, stats);
             DataPlaneTable table = wanted.Table;
             if (!table.Equals(current))
             {
@@ -146,10 +152,12 @@ internal sealed partial class DataPlaneFeed(
                 }
             }
 
+            List<NetworkProblem> problems = [.. wanted.Problems, .. _silent.Update(stats, time.GetUtcNow())];
+
             // Statistics are expensive, and matter only to draining backends and to problems.
             bool drains = table.Services.Any(static s => EdgeTable.IsOfCluster(s) && s.Backends.Any(static b => b.Drain));
-            _settled = drains || wanted.Problems.Count > 0 ? null : (ports, table);
-            return wanted.Problems;
+            _settled = drains || problems.Count > 0 || _silent.Any ? null : (ports, table, time.GetTimestamp());
+            return problems;
         }
     }
 

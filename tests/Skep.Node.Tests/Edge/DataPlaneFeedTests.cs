@@ -102,6 +102,26 @@ public sealed class DataPlaneFeedTests
         Assert.Contains("this node has no data path", Assert.Single(_feed.Problems).Text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_node_whose_Ethernet_address_stays_unknown_is_reported_until_it_responds()
+    {
+        var backend = new BackendStats { Address = "192.0.2.11", Why = "192.0.2.11 does not respond on eth1" };
+        _feed.SetPorts([Port("web", 80, (11, 1))]);
+        await ReconcileAsync();
+
+        _dataPlane.Stats.Services.Add(new ServiceStats { Name = "skep/web", Backends = { backend } });
+        _time.Advance(DataPlaneFeed.StatsPeriod);
+        await ReconcileAsync();
+        Assert.Empty(_reports);
+        _time.Advance(SilentBackends.Grace);
+        await ReconcileAsync();
+        Assert.Contains("to 1 node: 192.0.2.11 does not respond on eth1", Assert.Single(_feed.Problems).Text, StringComparison.Ordinal);
+
+        backend.Why = "";
+        await ReconcileAsync();
+        Assert.Empty(_feed.Problems);
+    }
+
     [Fact(Timeout = 60_000)]
     public async Task Changes_are_applied_immediately_and_a_lost_table_after_one_period()
     {
@@ -124,6 +144,8 @@ public sealed class DataPlaneFeedTests
     {
         public DataPlaneTable Active { get; set; } = new();
 
+        public DataPlaneStats Stats { get; } = EdgeSamples.Stats();
+
         public Action? BeforeNextApply { get; set; }
 
         public Channel<DataPlaneTable> Applied { get; } = Channel.CreateUnbounded<DataPlaneTable>();
@@ -131,7 +153,7 @@ public sealed class DataPlaneFeedTests
         public override AsyncUnaryCall<DataPlaneTable> TableAsync(TableRequest request, CallOptions options) => Respond(Active.Clone());
 
         public override AsyncUnaryCall<DataPlaneStats> StatsAsync(DataPlaneStatsRequest request, CallOptions options) =>
-            Respond(EdgeSamples.Stats());
+            Respond(Stats.Clone());
 
         public override AsyncUnaryCall<ApplyResponse> ApplyAsync(ApplyRequest request, CallOptions options)
         {

@@ -63,7 +63,8 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
                 string boot = $"The task continues with its data when {name} has booted. {rejoined}{restore}";
                 return new($"{where}, which was shut down", boot + release);
             }
-            string start = state is "drained" or "paused" ? $"To continue with the data: swarmctl node activate {name}. "
+            string move = isVolume ? $"To move it: swarmctl volume move {held.Volume} NODE. " : "";
+            string start = state is "drained" or "paused" ? $"To continue with the data: swarmctl node activate {name}. {move}"
                 : $"Start swarmd on {name}, and the task continues with its data. {rejoined}{restore}";
             return new($"{where}, which is {(state == "unknown" ? "not registered yet" : state)}", start + release);
         }

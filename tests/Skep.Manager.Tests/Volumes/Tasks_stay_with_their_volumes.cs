@@ -131,7 +131,7 @@ public sealed class Tasks_stay_with_their_volumes : VolumeCluster
 
     [Theory]
     [InlineData("down", "Start swarmd on n1")]
-    [InlineData("drained", "swarmctl node activate n1")]
+    [InlineData("drained", "swarmctl node activate n1. To move it: swarmctl volume move data NODE")]
     public async Task A_task_waits_for_the_node_and_why_names_both(string state, string advice)
     {
         Assert.Equal("n1", Start());

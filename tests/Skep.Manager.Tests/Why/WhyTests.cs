@@ -121,6 +121,16 @@ public sealed class WhyTests : IDisposable
     }
 
     [Fact]
+    public async Task A_lost_node_whose_name_another_one_has_taken_is_removed_by_its_ID()
+    {
+        AddTask(await Create(), "t1", TaskState.Preparing, node: "n2");
+        _cluster.Change<Node>("n2", n => n.Status = new() { State = NodeHealth.Down });
+        _cluster.Change<Node>("n1", n => n.Description.Hostname = "node-2");
+
+        Assert.EndsWith("swarmctl node remove n2", (await OnlyReason("t1")).Mend, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task For_a_missing_image_the_time_of_the_next_attempt_is_shown()
     {
         Service service = await Create();

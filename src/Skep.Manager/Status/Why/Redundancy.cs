@@ -41,7 +41,7 @@ internal static class Redundancy
             Node? down = FindDownNode(members, cluster);
             if (healthy == 0)
             {
-                string[] steps = [down is null ? text.Fix.TrimEnd('.') : $"Start {NodeNames.Of(down)}", AdviseLogs(service)];
+                string[] steps = [down is null ? text.Fix.TrimEnd('.') : AdviseStart(down), AdviseLogs(service)];
 
                 // A member's check fails while it still has some space, and it serves until that is gone.
                 SwarmTask[] onFullDisks = Array.FindAll(members, static task => TaskErrors.HasFullVolume(task.Status));
@@ -124,16 +124,19 @@ internal static class Redundancy
     private static string AdviseLogs(ServiceDigest service) =>
         $"The members' logs say what they wait for: swarmctl service logs {service.Name}";
 
+    private static string AdviseStart(Node node) =>
+        TaskFacts.IsUnreachable(node) ? $"Start {NodeNames.Of(node)}" : $"Wait for the reboot of {NodeNames.Of(node)}, or start it";
+
     private static string AdviceFor(Node node, WhySnapshot cluster)
     {
         string name = NodeNames.Of(node);
 
         // A replacement often has the same name.
-        string target = cluster.Nodes.Count(other => NodeNames.Of(other) == name) > 1 ? node.Id : name;
+        string target = cluster.IsSharedNodeName(name) ? node.Id : name;
         string replacement = node.Role == NodeRole.Manager
             ? $"add another manager, and run swarmctl node demote {target}, and then"
             : "add another one, and run";
-        return $"Start {name}. If the machine is lost, {replacement} swarmctl node rm --force {target}";
+        return $"{AdviseStart(node)}. If the machine is lost, {replacement} swarmctl node rm --force {target}";
     }
 
     // Null unless the member's volume is still pinned to a node that was removed.
@@ -151,7 +154,7 @@ internal static class Redundancy
 
     private static Node? FindDownNode(IEnumerable<SwarmTask> tasks, WhySnapshot cluster) => tasks
         .Where(static task => task.IsWanted()).Select(task => cluster.NodeOf(task) ?? NodeOfVolumes(task, cluster)).OfType<Node>()
-        .FirstOrDefault(TaskFacts.IsUnreachable);
+        .FirstOrDefault(static node => TaskFacts.IsUnreachable(node) || NodeTraits.IsShuttingDown(node.Description));
 
     // In an update, the task that had the node may have been stopped already.
     private static Node? NodeOfVolumes(SwarmTask task, WhySnapshot cluster) =>

@@ -153,7 +153,7 @@ internal sealed class ServiceExplainer(WhySnapshot cluster)
         .Where(t => cluster.IsLost(t) && !IsMissed(t, service))
         .GroupBy(static t => t.NodeId)
         .OrderBy(static g => g.Key, StringComparer.Ordinal)
-        .Select(g => TaskExplainer.Unavailable(g.First(), cluster.NodeOf(g.First()), $"has {UserText.Count(g.Count(), "lost task")}"));
+        .Select(g => TaskExplainer.Unavailable(cluster, g.First(), $"has {UserText.Count(g.Count(), "lost task")}"));
 
     // A lost task blocks nothing once another task has taken its slot, or if its slot is the node that is down.
     private static bool IsMissed(SwarmTask lost, Service service) => lost.IsWanted() && !IsGlobal(service);

@@ -82,7 +82,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         }
         if (IsAsDesired(task))
         {
-            return IsDisconnected(task, node) ? [Unavailable(task, node, "is not reporting the task's status")] : [];
+            return IsDisconnected(task, node) ? [Unavailable(cluster, task, "is not reporting the task's status")] : [];
         }
         if (IsImpaired(task) && !TaskFacts.IsUnreachable(node))
         {
@@ -243,8 +243,8 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         Summary = $"its desired state is {WireNames.Of(task.DesiredState)}; it never had a node, so there is nothing to stop",
     };
 
-    private static Reason Stopping(SwarmTask task, Node? node) => TaskFacts.IsUnreachable(node)
-        ? Unavailable(task, node, "cannot be reached to stop the task")
+    private Reason Stopping(SwarmTask task, Node? node) => TaskFacts.IsUnreachable(node)
+        ? Unavailable(cluster, task, "cannot be reached to stop the task")
         : new()
         {
             Kind = Kind.Stopping,
@@ -255,18 +255,22 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         };
 
     /// <summary>Explains that a task's node is down or was removed, and what follows from that.</summary>
-    public static Reason Unavailable(SwarmTask task, Node? node, string consequence)
+    public static Reason Unavailable(WhySnapshot cluster, SwarmTask task, string consequence)
     {
+        Node? node = cluster.NodeOf(task);
         string name = node is null ? task.NodeId : ObjectNames.Of(node);
         string message = node?.Status?.Message is { Length: > 0 } m ? $" ({m})" : "";
-        string demote = node?.Role == NodeRole.Manager ? $"swarmctl node demote {name}, and then " : "";
+
+        // A machine that was installed again has joined under the same name.
+        string argument = cluster.IsSharedNodeName(name) ? task.NodeId : name;
+        string demote = node?.Role == NodeRole.Manager ? $"swarmctl node demote {argument}, and then " : "";
         return new()
         {
             Kind = Kind.NodeDown,
             Summary = node is null
                 ? $"its node {name} was removed and {consequence}"
                 : $"{name} is {WireNames.Of(node.Status?.State ?? default)}{message} and {consequence}",
-            Mend = node is null ? "" : $"Start swarmd on {name}. If the node is permanently lost: {demote}swarmctl node remove {name}",
+            Mend = node is null ? "" : $"Start swarmd on {name}. If the node is permanently lost: {demote}swarmctl node remove {argument}",
             NodeId = task.NodeId,
         };
     }
@@ -320,7 +324,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         TaskState state = task.Observed();
         if (state > TaskState.Pending && TaskFacts.IsUnreachable(node))
         {
-            return Unavailable(task, node, "is not reporting the task's status");
+            return Unavailable(cluster, task, "is not reporting the task's status");
         }
         string name = node is null ? "its node" : ObjectNames.Of(node);
         string err = task.Status?.Err ?? "";

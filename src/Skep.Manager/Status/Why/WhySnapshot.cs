@@ -43,6 +43,8 @@ internal sealed class WhySnapshot(
 
     public IReadOnlyList<Node> Nodes => field ??= store.Read(static view => view.List<Node>().ToArray());
 
+    private ILookup<string, Node> NodesByName => field ??= Nodes.ToLookup(static node => ObjectNames.Of(node));
+
     /// <summary>The nodes with their used resources, in the order of their ids. Calls share them, so they must not be modified.</summary>
     public IReadOnlyList<NodeState> States => field ??= states();
 
@@ -102,6 +104,9 @@ internal sealed class WhySnapshot(
     /// <summary>What frameworks have reserved on nodes.</summary>
     public IReadOnlyList<StoredReservation> Reservations =>
         field ??= [.. store.Read(StoredShares.Reservations.All).Select(static r => r.Value)];
+
+    /// <summary>Whether several nodes have a name, so that commands need an ID.</summary>
+    public bool IsSharedNodeName(string name) => NodesByName[name].Count() > 1;
 
     /// <summary>A service, or null.</summary>
     public Service? Service(string id) => Once(_services, id, static (view, key) => view.Get<Service>(key));

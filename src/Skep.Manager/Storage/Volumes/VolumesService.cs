@@ -110,11 +110,12 @@ public sealed partial class VolumesService(
         });
         await ForgetOnNodesAsync(volume.Name, copies.Where((_, i) => failures[i] is null || request.Force));
         List<string> left = [.. failures.OfType<string>()];
+        bool hasRemovedNode = store.Read(view => copies.Any(copy => view.Get<Node>(copy.NodeId) is null));
         return left.Count == 0 || request.Force
             ? new() { Warnings = { left.Select(why => $"{why}. Delete it there with: docker volume rm {volume.Name}") } }
             : throw Refusal.Precondition(
                 $"{string.Join("; ", left.Take(MaxFailuresShown))}. Try again later, or run 'docker volume rm {volume.Name}' on that node "
-                + "and then repeat this command with --force");
+                + $"and then repeat this command with --force{(hasRemovedNode ? ". For a machine that is lost, --force is enough" : "")}");
     }
 
     // Whoever uses the name next must not find a stack's operators in the volume.

@@ -59,6 +59,19 @@ public sealed class Replicated_volumes_in_the_status : ReplicatedVolumeCluster
     }
 
     [Fact]
+    public async Task Nor_while_the_node_of_a_member_shuts_down_and_is_not_down_yet()
+    {
+        Cluster.Change(MemberNodes[0], static node => node.Description.Engine.Labels[NodeTraits.ShutdownLabel] = "true");
+        Report(slot: 1, error: "", TaskState.Shutdown);
+        Cluster.Run(10);
+
+        Reason reason = await WhyAsync();
+
+        Assert.StartsWith($"Wait for the reboot of {MemberNodes[0]}", reason.Mend);
+        Assert.DoesNotMatch("restore|release", $"{reason} {Assert.Single(FindProblems()).Describe().Fix}");
+    }
+
+    [Fact]
     public async Task Are_not_to_be_restored_at_once_while_an_unhealthy_member_may_have_later_writes()
     {
         Cluster.Set(MemberNodes[0], NodeStatus.Types.State.Down);

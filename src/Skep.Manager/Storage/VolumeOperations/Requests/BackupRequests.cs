@@ -193,7 +193,8 @@ internal static class BackupRequests
     {
         string? stack = BackupSchedules.All(view).Where(schedule => schedule.Volumes.Contains(volume))
             .Select(static schedule => VolumeBackups.StackOf(schedule.Volume)).OfType<string>().FirstOrDefault();
-        string reason = $"{VolumeBackups.Subject(volume)} has no backup schedule; specify a repository or a file";
+        string reason = $"{VolumeBackups.Subject(volume)} has no backup schedule; specify a repository or a file "
+            + "(--repository, --input or --output)";
         return stack is null
             ? reason
             : $"{reason}. It is in the backups of stack {stack}; to restore that whole stack: swarmctl stack restore {stack} --replace";

@@ -66,17 +66,22 @@ public static class HostDirectory
     }
 
     /// <summary>Whether an error of this class is a lack of permission, and not a fault of the file system.</summary>
-    public static bool IsDenied(Exception error) => error is UnauthorizedAccessException or IOException { HResult: Libc.EACCES };
+    public static bool IsDenied(Exception error) =>
+        error is UnauthorizedAccessException or IOException { HResult: Libc.EACCES or Libc.EPERM };
 
     /// <summary>What tells a directory from all others that are in use. Null if the path leads to none.</summary>
+    /// <exception cref="IOException">The path cannot be read; see <see cref="IsDenied"/>.</exception>
     public static (ulong FileSystem, ulong Inode)? IdentityOf(string path)
     {
-        if (!Directory.Exists(path))
+        try
+        {
+            using var directory = Inode.OpenRoot(path);
+            return (directory.Status.FileSystem, directory.Status.Number);
+        }
+        catch (IOException e) when (e.HResult is Libc.ENOENT or Libc.ENOTDIR or Libc.ESRCH) // the last is for an ended process in /proc
         {
             return null;
         }
-        using var directory = Inode.OpenRoot(path);
-        return (directory.Status.FileSystem, directory.Status.Number);
     }
 
     /// <summary>Whether a path ends at a symbolic link whose target is missing, such as one to a disk that is not mounted.</summary>

@@ -7,6 +7,9 @@ namespace Skep.Agent.Executors;
 internal sealed record MountEntry(string Id, string ParentId, string Root, string Point, string Type, string[] Options)
 {
     public bool IsDeleted => Root.EndsWith("//deleted", StringComparison.Ordinal);
+
+    /// <summary>Whether ext4 refuses writes after an error, which calls on a directory do not show. Linux lists that since 6.15.</summary>
+    public bool IsShutDown { get; init; }
 }
 
 /// <summary>Reads the mounts of a process; see proc_pid_mountinfo(5).</summary>
@@ -14,7 +17,20 @@ internal static partial class MountTable
 {
     private const string OwnTable = "/proc/self/mountinfo";
 
-    public static IEnumerable<MountEntry> Of(long pid) => File.ReadLines($"/proc/{pid}/mountinfo").Select(Parse);
+    /// <summary>The mounts of a process that has just been seen; empty if it has exited since.</summary>
+    public static List<MountEntry> Of(long pid)
+    {
+        try
+        {
+            return [.. File.ReadLines($"/proc/{pid}/mountinfo").Select(Parse)];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // Anyone who can read a process's cgroup can read its mounts. So it has just exited, which the engine reports, or the error
+            // is temporary, and the next check repeats this one.
+            return [];
+        }
+    }
 
     /// <summary>One of this process's mounts at or inside a directory without links, or null.</summary>
     public static MountEntry? Inside(string directory) =>
@@ -46,7 +62,10 @@ internal static partial class MountTable
     {
         string[] fields = line.Split(' ');
         string type = fields[Array.IndexOf(fields, "-") + 1];
-        return new(fields[0], fields[1], Unescape(fields[3]), Unescape(fields[4]), type, fields[5].Split(','));
+        return new(fields[0], fields[1], Unescape(fields[3]), Unescape(fields[4]), type, fields[5].Split(','))
+        {
+            IsShutDown = fields[^1].Split(',').Any(static option => option is "shutdown" or "emergency_ro"),
+        };
     }
 
     private static string Unescape(string path) =>

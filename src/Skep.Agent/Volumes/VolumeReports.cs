@@ -74,7 +74,7 @@ internal sealed class VolumeReports(
 
         async Task<VolumeReport> InspectAsync()
         {
-            VolumeReport report = await InspectAllAsync(task, names, ct);
+            VolumeReport report = await InspectAllAsync(task, await InspectBindsAsync(task, ct), names, ct);
             directories = report.BindSources;
             report.IsStarting = isStarting;
             report.Twin = (isStarting ? await volumes.FindTwinAsync(task, ct) : null) ?? "";
@@ -101,7 +101,7 @@ internal sealed class VolumeReports(
         async Task<VolumeReport> InspectAsync()
         {
             IEnumerable<string> written = ofImage.Where(static volume => volume.IsWritten).Select(static volume => volume.Name);
-            VolumeReport report = await InspectAllAsync(task, written, ct);
+            VolumeReport report = await InspectAllAsync(task, await InspectUsableBindsAsync(task, ct), written, ct);
             report.ImageVolumes.Add(ofImage);
             report.ServiceId = task.ServiceId;
             return report;
@@ -140,10 +140,27 @@ internal sealed class VolumeReports(
         e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied
             && !RemovedNode.IsRefusal(e.Status.Detail);
 
-    private async Task<VolumeReport> InspectAllAsync(SwarmTask task, IEnumerable<string> names, CancellationToken ct)
+    private async Task<List<BindSource>> InspectBindsAsync(SwarmTask task, CancellationToken ct) =>
+        BindsOf(task) is [_, ..] paths ? await Binds!.InspectAsync(paths, ct) : [];
+
+    // The end of a task waits for the report of its image's volumes, and must not wait for the repair of another disk.
+    private async Task<List<BindSource>> InspectUsableBindsAsync(SwarmTask task, CancellationToken ct)
     {
-        var report = new VolumeReport { TaskId = task.Id };
-        report.BindSources.Add(BindsOf(task) is [_, ..] paths ? await Binds!.InspectAsync(paths, ct) : []);
+        try
+        {
+            return await InspectBindsAsync(task, ct);
+        }
+        catch (TaskTemporaryException e) when (TaskErrors.IsFileSystemFault(e.Message))
+        {
+            VolumeLog.NotReported(logger, e.Message);
+            return [];
+        }
+    }
+
+    private async Task<VolumeReport> InspectAllAsync(
+        SwarmTask task, List<BindSource> binds, IEnumerable<string> names, CancellationToken ct)
+    {
+        var report = new VolumeReport { TaskId = task.Id, BindSources = { binds } };
         foreach (string name in names)
         {
             report.Volumes.Add(await volumes!.InspectAsync(name, ct));

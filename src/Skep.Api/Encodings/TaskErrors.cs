@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using TaskStatus = Docker.Swarmkit.V1.TaskStatus;
 
 namespace Skep.Api;
@@ -52,7 +53,11 @@ public static class TaskErrors
 
     private const string CannotSetLimit = ": this node cannot set this limit: ";
     private const string NotResponding = " is not responding: ";
-    private const string RepairFileSystem = ". Repair it, or mount it again";
+    private const string NoLongerDirectory = " on the node is no longer the directory that the container writes to";
+    private const string CheckFileSystem = " does not respond. Check its disk or server";
+    private const string RemountFileSystem =
+        ". Stop the tasks that use it, as with swarmctl stack stop, because they keep it mounted. Then repair it or mount it again, and "
+        + "start them";
     private const string StartTimeoutPrefix = "the start timed out: ";
     private const string ExitPrefix = "task: non-zero exit";
 
@@ -91,10 +96,21 @@ public static class TaskErrors
     public static bool IsEngineUnresponsive(string error) =>
         error.Contains("the engine at ", StringComparison.Ordinal) && error.Contains(NotResponding, StringComparison.Ordinal);
 
-    public static string FileSystemFault(string path, string fault) =>
-        $"the file system of {UserText.Short(path)} {fault}{RepairFileSystem}";
+    public static string FileSystemUnresponsive(string path) => $"the file system of {UserText.Short(path)}{CheckFileSystem}";
 
-    public static bool IsFileSystemFault(string error) => error.EndsWith(RepairFileSystem, StringComparison.Ordinal);
+    /// <param name="error">Its HResult is the errno.</param>
+    public static string FileSystemFailed(string path, IOException error) =>
+        FileSystemFailed(path, Marshal.GetPInvokeErrorMessage(error.HResult));
+
+    public static string FileSystemShutDown(string path) => FileSystemFailed(path, "it refuses writes after an error; see dmesg");
+
+    public static bool IsFileSystemFault(string error) =>
+        error.EndsWith(CheckFileSystem, StringComparison.Ordinal) || error.EndsWith(RemountFileSystem, StringComparison.Ordinal);
+
+    public static string DisplacedBind(string path) => UserText.Short(path) + NoLongerDirectory;
+
+    public static bool HasDisplacedBind(TaskStatus? status) =>
+        status?.State == Docker.Swarmkit.V1.TaskState.Running && status.Err.Contains(NoLongerDirectory, StringComparison.Ordinal);
 
     /// <summary>Whether a task is RUNNING, and its node does not know better.</summary>
     public static bool IsAlive(TaskStatus? status) => status?.State == Docker.Swarmkit.V1.TaskState.Running
@@ -124,9 +140,14 @@ public static class TaskErrors
 
     public static bool NeedsEngineRestart(string error) => error.Contains(RestartEngine, StringComparison.Ordinal);
 
+    public static bool IsAboutMount(string error) => error.StartsWith("mount ", StringComparison.Ordinal);
+
     public static bool IsDiskFull(string error) => error.Contains("no space left on device", StringComparison.OrdinalIgnoreCase);
 
     public static bool IsBindSourceMissing(string error) => error.Contains("bind source path does not exist", StringComparison.Ordinal);
+
+    private static string FileSystemFailed(string path, string cause) =>
+        $"the file system of {UserText.Short(path)} has failed ({cause}){RemountFileSystem}";
 
     private static bool IsExit(string error) => error.StartsWith(ExitPrefix, StringComparison.Ordinal);
 }

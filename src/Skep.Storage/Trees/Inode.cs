@@ -114,7 +114,7 @@ internal sealed class Inode : IDisposable
     public long Check(long result, string action) => result >= 0 ? result : throw Failure(action);
 
     public IOException Failure(string action) =>
-        new($"cannot {action} {(Path.Length == 0 ? "/" : Show(Path))}: {Marshal.GetLastPInvokeErrorMessage()}");
+        new($"cannot {action} {(Path.Length == 0 ? "/" : Show(Path))}: {Marshal.GetLastPInvokeErrorMessage()}", LastError);
 
     public void Dispose() => _ = Libc.Close(Descriptor);
 

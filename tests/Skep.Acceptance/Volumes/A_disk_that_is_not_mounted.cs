@@ -1,5 +1,6 @@
 using Skep.Acceptance.Networks;
 using Skep.Acceptance.Stacks;
+using Skep.TestEngine;
 
 namespace Skep.Acceptance.Volumes;
 
@@ -99,6 +100,7 @@ public sealed class A_disk_that_is_not_mounted
         await ExpectFailedBackupAsync();
 
         await c[1].Machine.RunAsync($"touch {inner}/.skep-accept");
+        await c.Skep.OkAsync("service", "update", "shop_uploads", "--force", "--detach=false");
         await c.Skep.OkAsync("stack", "backup", "shop", "--repository", "offsite");
         await c[1].Machine.RunAsync(mount);
         await ExpectFailedBackupAsync();
@@ -154,23 +156,76 @@ public sealed class A_disk_that_is_not_mounted
     }
 
     [Fact]
-    public async Task Keeps_a_task_waiting_while_its_file_system_has_failed()
+    public async Task A_backup_does_not_restart_a_task_on_the_copy_that_has_replaced_its_directory()
     {
         await using LanCluster c = await LanCluster.StartAsync(1);
         using var project = new Project(c, "shop", Compose);
         string files = project.PathOf("files");
         project.Write("files/log", "current\n");
+        project.Write("copy/log", "old\n");
+        project.Write(".env", $"FILES={files}");
+        await AddRepositoryAsync(c, project);
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+        await c[1].Machine.RunAsync($"mv {files} {files}.old; mv {project.PathOf("copy")} {files}");
+        await c.UntilPrintsAsync("Replace the task only if .*: swarmctl service update shop_uploads --force", "stack", "why", "shop");
+
+        Said backup = await c.Skep.CtlAsync("stack", "backup", "shop", "--repository", "offsite");
+
+        Assert.Contains("task shop_uploads.1 cannot be restarted for this", backup.Errors, StringComparison.Ordinal);
+        Assert.Equal("current\nstarted\n", await c.Skep.OkAsync("exec", "shop_uploads.1", "cat", "/data/log"));
+        await c.Skep.OkAsync("service", "update", "shop_uploads", "--force", "--detach=false");
+        Assert.Equal("old\nstarted\n", await c.Skep.OkAsync("exec", "shop_uploads.1", "cat", "/data/log"));
+        await c.Skep.OkAsync("stack", "backup", "shop", "--repository", "offsite");
+    }
+
+    [Fact]
+    public async Task Is_no_reason_to_report_a_volume_that_keeps_its_first_device_unless_that_is_deleted()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        using var project = new Project(c, "shop", ComposeWithDevice);
+        project.Write("first/log", "first\n");
+        project.Write("second/log", "second\n");
+        await DeployAsync("first");
+
+        await DeployAsync("second");
+
+        Assert.Equal("first\nstarted\nstarted\n", await c.Skep.OkAsync("exec", "shop_uploads.1", "cat", "/data/log"));
+        await DeployAsync("first");
+        await c[1].Machine.RunAsync($"rm -r {project.PathOf("first")}");
+        await c.UntilPrintsAsync($"its directory {project.PathOf("first")} was deleted", "service", "why", "shop_uploads");
+
+        async Task DeployAsync(string device)
+        {
+            project.Write(".env", $"FILES={project.PathOf(device)}");
+            _ = (await project.StackAsync(c[1], "deploy")).Ok;
+        }
+    }
+
+    [Fact]
+    public async Task Lets_a_task_end_and_keeps_the_next_one_waiting_while_its_file_system_has_failed()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+
+        // The end of a task waits for the report of what it has written to a volume of its image.
+        await c[1].Machine.Engine.ImportAsync("declares", "1", ImageTar.Busybox, "VOLUME /own");
+        string compose = Compose.Replace("image: busybox", "image: declares:1", StringComparison.Ordinal)
+            .Replace("trap exit TERM", "trap 'touch /own/saved; exit' TERM", StringComparison.Ordinal);
+        using var project = new Project(c, "shop", compose);
+        string files = project.PathOf("files");
+        project.Write("files/log", "current\n");
         project.Write(".env", $"FILES={files}");
         _ = (await project.StackAsync(c[1], "deploy")).Ok;
-        _ = (await project.StackAsync(c[1], "stop", "shop")).Ok;
 
         // A FUSE file system whose server has exited.
         await c[1].Machine.RunAsync($"mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 dead {files} 3<>/dev/fuse");
-        _ = (await project.StackAsync(c[1], "start", "shop", "--detach")).Ok;
 
-        await c.UntilPrintsAsync($"the file system of {files} has failed.*mount it again", "cluster", "status");
+        await c.UntilPrintsAsync($"mount /data: the file system of {files} has failed", "service", "why", "shop_uploads");
+        _ = (await project.StackAsync(c[1], "stop", "shop")).Ok;
+        _ = (await project.StackAsync(c[1], "start", "shop", "--detach")).Ok;
+        await c.UntilPrintsAsync($"waiting for .* the file system of {files} has failed.*mount it again", "cluster", "status");
         await c[1].Machine.RunAsync($"umount {files}");
         await c.UntilPrintsAsync("^current\nstarted\nstarted\n$", "exec", "shop_uploads.1", "cat", "/data/log");
+        Assert.Equal("saved\n", await c.Skep.OkAsync("exec", "shop_uploads.1", "ls", "/own"));
     }
 
     private static async Task AddRepositoryAsync(LanCluster c, Project project)

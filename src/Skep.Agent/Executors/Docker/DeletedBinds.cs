@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using Skep.Api;
+using Skep.Specs;
 using SpecMount = Docker.Swarmkit.V1.Mount;
 
 namespace Skep.Agent.Executors.Docker;
@@ -10,9 +11,13 @@ namespace Skep.Agent.Executors.Docker;
 /// </summary>
 internal sealed class DeletedBinds(SwarmTask task)
 {
-    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
 
-    private readonly List<SpecMount> _binds = [.. task.Spec.Container.Mounts.Where(static m => m.Type == SpecMount.Types.Type.Bind)];
+    private readonly List<(string Path, string Target)> _binds =
+    [
+        .. task.Spec.Container.Mounts.Where(static m => m.Type == SpecMount.Types.Type.Bind).Select(static m => (m.Source, m.Target)),
+        .. HostBinds.BoundDevicesOf(task.Spec),
+    ];
 
     /// <summary>How often to check, because the engine sends no event; null for a task without binds.</summary>
     public TimeSpan? CheckInterval => _binds.Count > 0 ? Interval : null;
@@ -26,11 +31,11 @@ internal sealed class DeletedBinds(SwarmTask task)
         }
 
         // Editors and package managers replace files all the time, and the container can still read the old one.
-        List<string> deleted = ReadDeletedMountPoints(pid);
-        SpecMount? found = _binds.Find(bind =>
-            deleted.Contains(ContainerMismatch.Normalize(bind.Target)) && WasDirectory($"/proc/{pid}/root/{bind.Target}", bind.Source));
-        return found is not null
-            ? $"mount {UserText.Short(found.Target)}: its directory {UserText.Short(found.Source)} was deleted on the node, so the "
+        List<string> deleted = [.. MountTable.Of(pid).Where(static mount => mount.IsDeleted).Select(static mount => mount.Point)];
+        (string? path, string target) = _binds.Find(bind =>
+            deleted.Contains(ContainerMismatch.Normalize(bind.Target)) && WasDirectory($"/proc/{pid}/root/{bind.Target}", bind.Path));
+        return path is not null
+            ? $"mount {UserText.Short(target)}: its directory {UserText.Short(path)} was deleted on the node, so the "
                 + "container cannot read or write files there"
             : null;
     }
@@ -55,20 +60,6 @@ internal sealed class DeletedBinds(SwarmTask task)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return false; // this user cannot tell
-        }
-    }
-
-    private static List<string> ReadDeletedMountPoints(long pid)
-    {
-        try
-        {
-            return [.. MountTable.Of(pid).Where(static mount => mount.IsDeleted).Select(static mount => mount.Point)];
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // Anyone who can read a process's cgroup can read its mounts. So it has just exited, which the engine reports, or the error
-            // is temporary, and the next check repeats this one.
-            return [];
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using Skep.Api;
 using Skep.Specs;
@@ -7,15 +8,13 @@ namespace Skep.Agent.Executors.Docker;
 
 /// <summary>
 /// Finds a writable bind whose path on the node no longer leads to the container's directory, because of a mount, an unmount or a rename.
-/// The container continues to write to files that neither its successor nor a backup would see.
+/// The container continues to write to files that neither its successor nor a backup would see. It also keeps a file system that has
+/// failed, even if the node has mounted that again.
 /// </summary>
 internal sealed class DisplacedBinds(SwarmTask task, EngineServices services)
 {
     private readonly List<(string Path, string Target)> _binds =
         [.. HostBinds.WrittenBy(task.Spec), .. HostBinds.BoundDevicesOf(task.Spec)];
-
-    /// <summary>Null for a task without such binds.</summary>
-    public TimeSpan? CheckInterval => _binds.Count > 0 ? DeletedBinds.Interval : null;
 
     /// <summary>Describes the first such bind, with its fix; null if there is none, or if this node cannot tell.</summary>
     public async Task<string?> FindAsync(ContainerInspectResponse? container, CancellationToken ct)
@@ -25,39 +24,70 @@ internal sealed class DisplacedBinds(SwarmTask task, EngineServices services)
             return null;
         }
 
-        string? fault = await services.Disks.RunAsync($"binds of task {task.Id}", () => Find(pid), ct);
-        bool isDisplaced = fault is { Length: > 0 } && await EngineMountNamespace.WhyNotSharedAsync(services.Options.Socket, ct) is null;
-        return isDisplaced ? $"{fault}. {TaskReplacement.AdviseOnlyIf(task, "that path has the right files now")}" : null;
+        foreach ((string path, string target) in _binds)
+        {
+            string mountPoint = ContainerMismatch.Normalize(target);
+            string fault = await services.Disks.RunAsync($"{path} in task {task.Id}", () => Inspect(pid, path, mountPoint), ct)
+                ?? TaskErrors.FileSystemUnresponsive(path);
+            if (fault.Length > 0 && await IsEnginePathAsync(container, path, mountPoint, ct))
+            {
+                return $"mount {UserText.Short(target)}: {fault}";
+            }
+        }
+        return null;
     }
 
-    // Empty if there is none.
-    private string Find(long pid)
-    {
-        try
-        {
-            List<MountEntry> mounts = [.. MountTable.Of(pid)];
-            return _binds.Where(bind => IsDisplaced(pid, mounts, bind.Path, ContainerMismatch.Normalize(bind.Target)))
-                .Select(static bind => Describe(bind.Path, bind.Target)).FirstOrDefault("");
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The process has just exited, or swarmd may not look into containers.
-            DockerLog.BindsNotCompared(services.Logger, task.Id, e.Message);
-            return "";
-        }
-    }
-
-    private static bool IsDisplaced(long pid, List<MountEntry> mounts, string path, string target)
+    // The fault and its fix; empty if there is none.
+    private string Inspect(long pid, string path, string mountPoint)
     {
         // A target that is not listed has a link, which would resolve outside the container. One listed twice is covered by a later mount.
-        if (mounts.FindAll(mount => mount.Point == target) is not [{ IsDeleted: false }])
+        if (MountTable.Of(pid).FindAll(mount => mount.Point == mountPoint) is not [{ IsDeleted: false } only])
+        {
+            return "";
+        }
+        if (only.IsShutDown)
+        {
+            return TaskErrors.FileSystemShutDown(path);
+        }
+        try
+        {
+            bool isDisplaced = HostDirectory.IdentityOf($"/proc/{pid}/root{mountPoint}") is { } inContainer
+                && HostDirectory.IdentityOf(path) != inContainer;
+            return isDisplaced
+                ? $"{TaskErrors.DisplacedBind(path)}, so the next task would lack those files. Undo the mount, unmount or rename that has "
+                    + $"caused this. {TaskReplacement.AdviseOnlyIf(task, "that path has the right files now")}"
+                : "";
+        }
+        catch (Exception e) when (HostDirectory.IsDenied(e))
+        {
+            DockerLog.BindNotCompared(services.Logger, path, task.Id, e.Message);
+            return "";
+        }
+        catch (IOException e)
+        {
+            return TaskErrors.FileSystemFailed(path, e);
+        }
+    }
+
+    // Whether the engine would give that very path to the next task. It keeps the device with which a volume was created.
+    private async Task<bool> IsEnginePathAsync(ContainerInspectResponse container, string path, string mountPoint, CancellationToken ct)
+    {
+        if (await EngineMountNamespace.WhyNotSharedAsync(services.Options.Socket, ct) is not null)
         {
             return false;
         }
-        return HostDirectory.IdentityOf($"/proc/{pid}/root{target}") is { } inContainer && HostDirectory.IdentityOf(path) != inContainer;
+        if (container.Mounts?.FirstOrDefault(mount => mount.Destination == mountPoint)?.Name is not { Length: > 0 } name)
+        {
+            return true;
+        }
+        try
+        {
+            JsonObject? volume = await services.Engine.SendAsync(HttpMethod.Get, $"/volumes/{Uri.EscapeDataString(name)}", null, ct);
+            return (string?)volume?["Options"]?["device"] is { } device && HostBinds.Normalize(device) == HostBinds.Normalize(path);
+        }
+        catch (EngineException e)
+        {
+            throw new TaskTemporaryException(e.Message, e);
+        }
     }
-
-    private static string Describe(string path, string target) =>
-        $"mount {UserText.Short(target)}: {UserText.Short(path)} on the node is no longer the directory that the container writes to, so "
-        + "backups and the next task would lack those files. Undo the mount, unmount or rename that has caused this";
 }

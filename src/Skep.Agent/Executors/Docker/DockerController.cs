@@ -263,7 +263,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             [
                 _sharedNetwork is null ? _health.PollInterval : SharedNetwork.CheckInterval,
                 needsPortRules ? PodmanPorts.CheckInterval : null,
-                _deletedBinds.CheckInterval ?? _displacedBinds.CheckInterval,
+                _deletedBinds.CheckInterval, // of the displaced ones too
                 await _healthTimer.RunIfDueAsync(container, ct),
             ];
             await _watch.NextAsync(inspection, ct, nextChecks.Min());

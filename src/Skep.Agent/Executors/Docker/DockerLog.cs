@@ -55,8 +55,8 @@ internal static partial class DockerLog
     [LoggerMessage(8935, LogLevel.Debug, "cannot read {Volume}, so its data is not checked: {Reason}")]
     public static partial void VolumeNotRead(ILogger logger, string volume, string reason);
 
-    [LoggerMessage(8940, LogLevel.Debug, "cannot compare the binds of task {TaskId} with their paths on the node: {Reason}")]
-    public static partial void BindsNotCompared(ILogger logger, string taskId, string reason);
+    [LoggerMessage(8940, LogLevel.Debug, "cannot compare {Path} with the directory that task {TaskId} has: {Reason}")]
+    public static partial void BindNotCompared(ILogger logger, string path, string taskId, string reason);
 
     [LoggerMessage(8939, LogLevel.Warning, "volume {Volume} stays in the engine with what the removed {Container} has written to {Path}")]
     public static partial void VolumeLeft(ILogger logger, string volume, string container, string path);

@@ -72,7 +72,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         foreach (string path in paths)
         {
             BindSource? inspected = isVisible ? await services.Disks.RunAsync(path, () => InspectPath(path), ct) : new() { Path = path };
-            found.Add(inspected ?? throw new TaskTemporaryException(TaskErrors.FileSystemFault(path, "does not respond")));
+            found.Add(inspected ?? throw new TaskTemporaryException(TaskErrors.FileSystemUnresponsive(path)));
         }
         if (found.Exists(static source => source.HasData || source.Kind == BindSource.Types.Kind.Other))
         {
@@ -235,9 +235,15 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         {
             // Inspecting it comes first, because that triggers an automount.
             BindSource source = HostDirectory.Inspect(path);
-            source.MountPoint = MountTable.Above(HostPath.Resolve(path))?.Point ?? "";
+            MountEntry? mount = MountTable.Above(HostPath.Resolve(path));
+            if (mount is { IsShutDown: true })
+            {
+                throw new TaskTemporaryException(TaskErrors.FileSystemShutDown(path));
+            }
+            source.MountPoint = mount?.Point ?? "";
             if (source is { Kind: not BindSource.Types.Kind.Other, MountPoint.Length: > 0 })
             {
+                // This throws for a file system that has failed, on which the path only seems to be missing.
                 source.MountCreatedAt = HostDirectory.BirthTimeOf(source.MountPoint);
             }
             return source;
@@ -250,7 +256,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
         }
         catch (IOException e)
         {
-            throw new TaskTemporaryException(TaskErrors.FileSystemFault(path, $"has failed ({e.Message})"), e);
+            throw new TaskTemporaryException(TaskErrors.FileSystemFailed(path, e), e);
         }
     }
 

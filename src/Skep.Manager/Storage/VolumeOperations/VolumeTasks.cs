@@ -109,6 +109,7 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
         bool moves = operation.Kind == VolumeOperation.Types.Kind.Move;
         CheckPinned();
         CheckGroup();
+        CheckBinds();
 
         // Otherwise the successor is not the task that will run, or nothing that runs is stopped.
         return WhyJobsRun() ?? Pinned
@@ -160,6 +161,15 @@ internal sealed class VolumeTasks(IStoreView view, VolumeOperation operation)
             && GroupOf(view, operation.Volumes[0]).Except(operation.Volumes).FirstOrDefault(HasCopyElsewhere) is { } added)
         {
             throw Refusal.Precondition($"a service has also mounted volume {added} meanwhile; start the move again");
+        }
+    }
+
+    // The successor would continue with other files, which nobody has chosen.
+    private void CheckBinds()
+    {
+        if (!IgnoresNode && Pinned.FirstOrDefault(static t => TaskErrors.HasDisplacedBind(t.Status)) is { } task)
+        {
+            throw Refusal.Precondition($"task {NameOf(task)} cannot be restarted for this: {task.Status.Err}");
         }
     }
 

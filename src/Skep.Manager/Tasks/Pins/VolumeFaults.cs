@@ -64,7 +64,7 @@ internal static class VolumeFaults
     /// <summary>The failed file system that keeps a node from reporting a task's directories; null if there is none.</summary>
     public static VolumeWait? OfFileSystem(IStoreView view, SwarmTask task) =>
         TaskErrors.IsFileSystemFault(task.Status.Err) && view.Get<Node>(task.NodeId) is { } node
-            ? new($"{UserText.Short(ObjectNames.Of(node))} is {task.Status.Err}", Advice: "")
+            ? new($"on node {UserText.Short(ObjectNames.Of(node))}: {task.Status.Err}", Advice: "")
             : null;
 
     /// <summary>The fault of a copy in one word; empty if it has none.</summary>

@@ -183,7 +183,7 @@ internal sealed class Route(PlacedTask source, Destination to, uint port)
     private PlacedTask? UnreachableTask(NetworkProbeResult probes) => (port == 0 ? Peers : _sample)
         .Where(peer => peer.Node.Id != source.Node.Id && OutcomeOf(peer.Address, probes) is not (Outcome.Connected or Outcome.Refused))
         .SelectMany(peer => (PlacedTask[])[source, peer])
-        .FirstOrDefault(static t => TaskReplacement.IsAdvisedIn(t.Task.Status.Err));
+        .FirstOrDefault(static t => TaskReplacement.IsAdvisedIn(t.Task.Status.Err) && !TaskErrors.IsAboutMount(t.Task.Status.Err));
 
     private bool HasResponded(string nodeId, NetworkProbeResult probes) =>
         _sample.Any(t => t.Node.Id == nodeId && OutcomeOf(t.Address, probes) is Outcome.Connected or Outcome.Refused);

@@ -179,6 +179,27 @@ public sealed class A_disk_that_is_not_mounted
     }
 
     [Fact]
+    public async Task A_volume_whose_mount_point_is_deleted_in_a_bind_is_reported_and_one_behind_a_link_is_not()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        string mounts = "\"${FILES}:/data\", \"uploads:/data/uploads\", \"cache:/data/link/cache\"";
+        string compose = Compose.Replace("\"${FILES}:/data\"", mounts, StringComparison.Ordinal) + "\nvolumes: { uploads: {}, cache: {} }";
+        using var project = new Project(c, "shop", compose);
+        string files = project.PathOf("files");
+        project.Write("files/var/note", "");
+        File.CreateSymbolicLink($"{files}/link", "/data/var");
+        project.Write(".env", $"FILES={files}");
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+
+        await c[1].Machine.RunAsync($"rmdir {files}/uploads; mkdir {files}/uploads");
+
+        await c.UntilPrintsAsync($"mount /data/uploads: .* its mount point in {files} was deleted", "service", "why", "shop_uploads");
+        await c.Skep.OkAsync("service", "update", "shop_uploads", "--force", "--detach=false");
+        await c.Skep.OkAsync("exec", "shop_uploads.1", "touch", "/data/uploads/new");
+        Assert.Empty(Directory.GetFiles($"{files}/uploads"));
+    }
+
+    [Fact]
     public async Task Is_no_reason_to_report_a_volume_that_keeps_its_first_device_unless_that_is_deleted()
     {
         await using LanCluster c = await LanCluster.StartAsync(1);

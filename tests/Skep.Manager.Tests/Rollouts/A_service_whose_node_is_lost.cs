@@ -70,9 +70,9 @@ public sealed class A_service_whose_node_is_lost
     [Fact]
     public void Is_told_to_demote_a_manager_before_its_removal()
     {
-        var manager = new Node { Id = "n1", Role = NodeRole.Manager, Description = new() { Hostname = "node-1" } };
+        _c.Manager.Change(Running.NodeId, static node => (node.Role, node.Description.Hostname) = (NodeRole.Manager, "node-1"));
 
-        Reason reason = TaskExplainer.Unavailable(Running, manager, "is not reporting");
+        Reason reason = TaskExplainer.Unavailable(_c.Stacks.Why.Digest.Snapshot(), Running, "is not reporting");
 
         Assert.EndsWith("swarmctl node demote node-1, and then swarmctl node remove node-1", reason.Mend, StringComparison.Ordinal);
     }

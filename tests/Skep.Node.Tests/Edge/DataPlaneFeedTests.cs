@@ -109,7 +109,7 @@ public sealed class DataPlaneFeedTests
         _feed.SetPorts([Port("web", 80, (11, 1))]);
         await ReconcileAsync();
 
-        _dataPlane.Stats.Services.Add(new ServiceStats { Name = "skep/web", Backends = { backend } });
+        _dataPlane.Statistics.Services.Add(new ServiceStats { Name = "skep/web", Backends = { backend } });
         _time.Advance(DataPlaneFeed.StatsPeriod);
         await ReconcileAsync();
         Assert.Empty(_reports);
@@ -144,7 +144,7 @@ public sealed class DataPlaneFeedTests
     {
         public DataPlaneTable Active { get; set; } = new();
 
-        public DataPlaneStats Stats { get; } = EdgeSamples.Stats();
+        public DataPlaneStats Statistics { get; } = EdgeSamples.Stats();
 
         public Action? BeforeNextApply { get; set; }
 
@@ -153,7 +153,7 @@ public sealed class DataPlaneFeedTests
         public override AsyncUnaryCall<DataPlaneTable> TableAsync(TableRequest request, CallOptions options) => Respond(Active.Clone());
 
         public override AsyncUnaryCall<DataPlaneStats> StatsAsync(DataPlaneStatsRequest request, CallOptions options) =>
-            Respond(Stats.Clone());
+            Respond(Statistics.Clone());
 
         public override AsyncUnaryCall<ApplyResponse> ApplyAsync(ApplyRequest request, CallOptions options)
         {

@@ -35,6 +35,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private readonly ContainerMounts _mounts;
     private readonly DeletedBinds _deletedBinds;
     private readonly DisplacedBinds _displacedBinds;
+    private readonly DetachedMounts _detachedMounts;
     private readonly ContainerCreation _creation;
     private readonly ContainerEngineApi _engineApi;
     private readonly SharedNetwork? _sharedNetwork;
@@ -57,6 +58,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
         _mounts = new ContainerMounts(task, dependencies, _overlays, services);
         _deletedBinds = new DeletedBinds(task);
         _displacedBinds = new DisplacedBinds(task, services);
+        _detachedMounts = new DetachedMounts(task, services.Disks);
         _engineApi = new ContainerEngineApi(task, services);
         _creation = new ContainerCreation(_name, task, _watch, _overlays, services);
         _stop = new ContainerStop(_name, task.Id, _watch, services) { Grace = GraceOf(task) };
@@ -263,7 +265,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             [
                 _sharedNetwork is null ? _health.PollInterval : SharedNetwork.CheckInterval,
                 needsPortRules ? PodmanPorts.CheckInterval : null,
-                _deletedBinds.CheckInterval, // of the displaced ones too
+                _deletedBinds.CheckInterval, // of all three checks of mounts
                 await _healthTimer.RunIfDueAsync(container, ct),
             ];
             await _watch.NextAsync(inspection, ct, nextChecks.Min());
@@ -384,8 +386,10 @@ internal sealed class DockerController : IController, IReachableController, IExe
             return _health.DescribeFailingCheck(inspection.Container!);
         }
 
-        // It comes first, because the advice for the other faults would abandon the files that the task has written.
-        if (await _displacedBinds.FindAsync(inspection.Container, ct) is { } displaced)
+        // These come first, because the advice for the other faults would abandon the files that the task has written.
+        string? displaced =
+            await _displacedBinds.FindAsync(inspection.Container, ct) ?? await _detachedMounts.FindAsync(inspection.Container, ct);
+        if (displaced is not null)
         {
             return displaced;
         }

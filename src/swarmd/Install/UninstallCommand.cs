@@ -11,7 +11,7 @@ internal static class UninstallCommand
 {
     private static readonly Option<bool> DeleteData = new("--delete-data")
     {
-        Description = "Delete the node's data without confirmation: certificates, this manager's copy of the cluster state, and task files",
+        Description = "Delete the node's data without confirmation: certificates, cluster state, images, broker records and task files",
     };
 
     private static readonly Option<bool> KeepData = new("--keep-data")
@@ -98,8 +98,8 @@ internal static class UninstallCommand
             throw new NodeStartException("cannot prompt without a terminal: specify --delete-data or --keep-data");
         }
         Console.Write(
-            $"Also delete the node's data in {directory}? It includes a manager's copy of the cluster state; without another manager or a "
-            + "backup, the cluster is lost. [y/N] ");
+            $"Also delete the node's data in {directory}? It includes a manager's copy of the cluster state and its images, and a "
+            + "broker's records. Without another replica or a backup, they are lost. [y/N] ");
         return Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES";
     }
 

@@ -125,7 +125,7 @@ public sealed class WhyTests : IDisposable
     {
         AddTask(await Create(), "t1", TaskState.Preparing, node: "n2");
         _cluster.Change<Node>("n2", n => n.Status = new() { State = NodeHealth.Down });
-        _cluster.Change<Node>("n1", n => n.Description.Hostname = "node-2");
+        _cluster.Change<Node>(ControlCluster.ManagerId, n => n.Description.Hostname = "node-2");
 
         Assert.EndsWith("swarmctl node remove n2", (await OnlyReason("t1")).Mend, StringComparison.Ordinal);
     }

@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using System.Text;
 using Google.Protobuf.WellKnownTypes;
 using Skep.Api;
 using Skep.Linux;
@@ -83,6 +84,14 @@ public static class HostDirectory
             return null;
         }
     }
+
+    /// <summary>
+    /// Whether the local file system of a path has shut down after an error. Its directories may still be listed from the cache, but
+    /// a request for an extended attribute fails.
+    /// </summary>
+    public static bool IsShutDown(string path) =>
+        FileCalls.GetAttribute(FileCalls.Terminated(Encoding.UTF8.GetBytes(path)), "user.skep\0"u8, [], 0) < 0
+        && FileCalls.LastError == Libc.EIO;
 
     /// <summary>Whether a path ends at a symbolic link whose target is missing, such as one to a disk that is not mounted.</summary>
     public static bool HasBrokenLink(string path) => IsBrokenLink(NearestEntry(path));

@@ -80,6 +80,12 @@ internal sealed class Rig : IDisposable
             neighbor.Learn(MacOf(neighbor.Address), 0);
         }
         Worker.RunOnce();
+        Drain();
+    }
+
+    /// <summary>Discards the frames that wait on both ports.</summary>
+    public void Drain()
+    {
         while (Front.Take() is not null || Back.Take() is not null)
         {
         }

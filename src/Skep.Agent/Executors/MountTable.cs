@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Skep.Storage;
 
 namespace Skep.Agent.Executors;
 
@@ -8,8 +9,15 @@ internal sealed record MountEntry(string Id, string ParentId, string Root, strin
 {
     public bool IsDeleted => Root.EndsWith("//deleted", StringComparison.Ordinal);
 
-    /// <summary>Whether ext4 refuses writes after an error, which calls on a directory do not show. Linux lists that since 6.15.</summary>
+    /// <summary>Whether it is of a type that writes to a local disk, and stops doing so after an error.</summary>
+    public bool IsOnDisk => Type is "ext2" or "ext3" or "ext4" or "xfs" or "btrfs" or "f2fs" or "vfat" or "exfat";
+
+    /// <summary>Whether the table shows that its file system has stopped writing, although it was mounted for that.</summary>
     public bool IsShutDown { get; init; }
+
+    /// <summary>Adds what the table does not show: XFS, and ext4 in Linux 6.12 to 6.14. It writes nothing, and may block.</summary>
+    /// <param name="directory">A path on this mount.</param>
+    public bool RefusesWrites(string directory) => IsOnDisk && (IsShutDown || HostDirectory.IsShutDown(directory));
 }
 
 /// <summary>Reads the mounts of a process; see proc_pid_mountinfo(5).</summary>
@@ -17,20 +25,8 @@ internal static partial class MountTable
 {
     private const string OwnTable = "/proc/self/mountinfo";
 
-    /// <summary>The mounts of a process that has just been seen; empty if it has exited since.</summary>
-    public static List<MountEntry> Of(long pid)
-    {
-        try
-        {
-            return [.. File.ReadLines($"/proc/{pid}/mountinfo").Select(Parse)];
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // Anyone who can read a process's cgroup can read its mounts. So it has just exited, which the engine reports, or the error
-            // is temporary, and the next check repeats this one.
-            return [];
-        }
-    }
+    /// <exception cref="IOException">The process has exited.</exception>
+    public static List<MountEntry> Of(long pid) => [.. File.ReadLines($"/proc/{pid}/mountinfo").Select(Parse)];
 
     /// <summary>One of this process's mounts at or inside a directory without links, or null.</summary>
     public static MountEntry? Inside(string directory) =>
@@ -62,9 +58,13 @@ internal static partial class MountTable
     {
         string[] fields = line.Split(' ');
         string type = fields[Array.IndexOf(fields, "-") + 1];
-        return new(fields[0], fields[1], Unescape(fields[3]), Unescape(fields[4]), type, fields[5].Split(','))
+        (string[] ofMount, string[] ofFileSystem) = (fields[5].Split(','), fields[^1].Split(','));
+
+        // Mounting it read-only on purpose marks the mount too. An error marks only the file system.
+        bool hasBecomeReadOnly = ofMount.Contains("rw") && ofFileSystem.Contains("ro");
+        return new(fields[0], fields[1], Unescape(fields[3]), Unescape(fields[4]), type, ofMount)
         {
-            IsShutDown = fields[^1].Split(',').Any(static option => option is "shutdown" or "emergency_ro"),
+            IsShutDown = hasBecomeReadOnly || ofFileSystem.Any(static option => option is "shutdown" or "emergency_ro"),
         };
     }
 

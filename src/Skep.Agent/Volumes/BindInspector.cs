@@ -66,7 +66,7 @@ internal sealed class BindInspector(IVolumeDirectories volumes, DirectoryUses us
         if (MountRule.IsAcceptFileCurrent(source.AcceptedAt.ToDateTimeOffset(), usedAt, time.GetUtcNow()))
         {
             await AcceptAsync(source);
-            (source.FormerMountPoint, source.IsAccepted) = ("", true);
+            (source.FormerMountPoint, source.IsReplaced, source.IsAccepted) = ("", false, true);
         }
         else
         {

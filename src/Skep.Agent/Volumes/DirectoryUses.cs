@@ -53,6 +53,7 @@ internal sealed class DirectoryUses
         {
             UsedAt = use.UsedAt,
             FormerMountPoint = hasChanged ? use.MountPoint : "",
+            IsReplaced = !hasChanged && MountRule.IsReplaced(found, use),
             IsAccepted = use.IsAccepted && !hasChanged && found.Inode == use.Inode,
         };
     }

@@ -31,7 +31,7 @@ internal sealed class ImageVolumeWatch(IImageVolumeController controller, Volume
         // The number of written volumes in the last report that was delivered.
         int reported = -1;
         int attempts = 1;
-        bool hasBinds = current().JobIteration is null && VolumeReports.BindsOf(current()).Count > 0;
+        bool hasBinds = current() is { JobIteration: null, Slot: > 0 } && VolumeReports.BindsOf(current()).Count > 0;
 
         // The leader judges binds differently once it knows that their task runs.
         TimeSpan interval = hasBinds ? MinInterval : TimeSpan.Zero;

@@ -25,6 +25,14 @@ internal static class MountRule
         return found.MountPoint != use.MountPoint || use.IsSharedOrInMemory || IsOtherDisk(found, use);
     }
 
+    /// <summary>
+    /// Whether another directory has taken the place of the used one. FAT assigns inode numbers anew at each mount, and a number that is
+    /// used again belonged to a deleted directory, which has left nothing behind.
+    /// </summary>
+    public static bool IsReplaced(BindSource found, BindSource use) =>
+        found.Kind == Kind.Directory && use.Kind == Kind.Directory && found.Inode != use.Inode
+        && (found.CreatedAt is null || !found.CreatedAt.Equals(use.CreatedAt));
+
     /// <summary>A file from before the last use does not count, because it may be in a copy that a mount has hidden since.</summary>
     public static bool IsAcceptFileCurrent(DateTimeOffset modifiedAt, DateTimeOffset? usedAt, DateTimeOffset now)
     {

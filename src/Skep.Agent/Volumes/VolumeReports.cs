@@ -35,9 +35,8 @@ internal sealed class VolumeReports(
     /// <summary>Null if the node has no engine.</summary>
     public BindInspector? Binds { get; } = volumes is null ? null : new(volumes, uses, time, logger);
 
-    /// <summary>The paths that the leader checks. Global services have no slots, and use the directories of each node.</summary>
-    public static List<string> BindsOf(SwarmTask task) =>
-        task.Slot > 0 || task.JobIteration is not null ? HostBinds.CheckedPathsOf(task.Spec) : [];
+    /// <summary>The paths that the leader checks. A framework looks after the data of its tasks.</summary>
+    public static List<string> BindsOf(SwarmTask task) => task.ServiceId.Length > 0 ? HostBinds.CheckedPathsOf(task.Spec) : [];
 
     /// <summary>
     /// Reports all volumes for as long as a session lasts: at its start, after the engine's events, and periodically.
@@ -68,7 +67,8 @@ internal sealed class VolumeReports(
         }
         if (isStarting)
         {
-            await uses.AddMountsAsync(directories);
+            // A job may start on its schedule, so it does not choose a directory for the services that share it.
+            await uses.AddMountsAsync(directories.Where(source => task.JobIteration is null || !source.IsReplaced));
         }
         return null;
 

@@ -102,7 +102,7 @@ public static class TaskErrors
     public static string FileSystemFailed(string path, IOException error) =>
         FileSystemFailed(path, Marshal.GetPInvokeErrorMessage(error.HResult));
 
-    public static string FileSystemShutDown(string path) => FileSystemFailed(path, "it refuses writes after an error; see dmesg");
+    public static string FileSystemShutDown(string path) => FileSystemFailed(path, "it refuses writes, as after an error; see dmesg");
 
     public static bool IsFileSystemFault(string error) =>
         error.EndsWith(CheckFileSystem, StringComparison.Ordinal) || error.EndsWith(RemountFileSystem, StringComparison.Ordinal);

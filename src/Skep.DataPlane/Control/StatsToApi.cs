@@ -1,6 +1,7 @@
 using Google.Protobuf.WellKnownTypes;
 using Skep.DataPlane.Balancing.Configuration;
 using Skep.DataPlane.Balancing.Flows;
+using Skep.DataPlane.Balancing.Neighbors;
 using Skep.DataPlane.Balancing.Pipeline;
 using Skep.DataPlane.Engine;
 using Skep.Sketches;
@@ -108,14 +109,21 @@ public static class StatsToApi
                 _ when backend.Config.Weight == 0 => BackendStats.Types.State.Draining,
                 _ => health is { IsUnknown: true } ? BackendStats.Types.State.Checking : BackendStats.Types.State.Up,
             },
-            Why = health is { Why.Length: > 0 } ? health.Value.Why
-                : backend.NextHop.IsKnown ? ""
-                : $"{backend.NextHop.Address} does not respond on {engine.Ports[backend.NextHop.Port].Name}: its "
-                + "Ethernet address is unknown",
+            Why = health is { Why.Length: > 0 } ? health.Value.Why : WhyUnreachable(engine, backend.NextHop),
             Packets = (ulong)(packets - backend.PacketsBefore),
             Bytes = (ulong)(bytes - backend.BytesBefore),
             Flows = (ulong)engine.Workers.Sum(w => w.Worker.FlowTable.CountOf(backend.Slot)),
         };
+    }
+
+    private static string WhyUnreachable(DataPlaneEngine engine, Neighbor hop)
+    {
+        if (hop.IsKnown && !hop.IsSilent)
+        {
+            return "";
+        }
+        string state = hop.IsKnown ? "no longer confirmed" : "unknown";
+        return $"{hop.Address} does not respond on {engine.Ports[hop.Port].Name}: its Ethernet address is {state}";
     }
 
     private static FirstSeenClients FirstSeenOf(DataPlaneEngine engine)

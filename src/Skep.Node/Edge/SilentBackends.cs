@@ -6,8 +6,8 @@ using Skep.V1;
 namespace Skep.Node.Edge;
 
 /// <summary>
-/// The nodes whose Ethernet address the data plane cannot resolve, such as those on another VLAN. The managers still reach them, so they
-/// stay in the table, but get no traffic.
+/// The nodes whose Ethernet address the data plane cannot resolve or confirm, such as those on another VLAN. The managers still reach them,
+/// so they stay in the table, but get no traffic.
 /// </summary>
 internal sealed class SilentBackends
 {

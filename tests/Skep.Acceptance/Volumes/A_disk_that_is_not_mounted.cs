@@ -133,6 +133,26 @@ public sealed class A_disk_that_is_not_mounted
         await c.UntilPrintsAsync("^current\nstarted\nstarted\n$", "exec", "shop_uploads.1", "cat", "/data/log");
     }
 
+    [Fact]
+    public async Task Keeps_a_global_service_from_the_old_copy_too()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        using var project = new Project(c, "shop", Compose.Replace("deploy: {", "deploy: { mode: global,", StringComparison.Ordinal));
+        string mountPoint = project.PathOf("mnt"), mount = $"mount --bind {project.PathOf("disk")} {mountPoint}";
+        project.Write("mnt/files/log", "old\n");
+        project.Write("disk/files/log", "current\n");
+        project.Write(".env", $"FILES={mountPoint}/files");
+        await c[1].Machine.RunAsync(mount);
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+
+        await c[1].Machine.RunAsync($"umount --lazy {mountPoint}");
+        await c.Skep.OkAsync("service", "update", "shop_uploads", "--force");
+
+        await c.UntilPrintsAsync($"{mountPoint} is not mounted on node-1", "cluster", "status");
+        await c[1].Machine.RunAsync(mount);
+        await c.UntilPrintsAsync("^current\nstarted\nstarted\n$", "exec", "shop_uploads", "cat", "/data/log");
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -24,10 +24,12 @@ public sealed class MountTableTests
     public void A_path_is_on_the_mount_that_it_leads_to(string path, string id) => Assert.Equal(id, MountTable.Above(path, Lines)?.Id);
 
     [Theory]
-    [InlineData("rw,errors=remount-ro", false)]
-    [InlineData("ro", false)]
-    [InlineData("rw,shutdown", true)]
-    [InlineData("rw,errors=remount-ro,emergency_ro", true)]
-    public void A_file_system_that_has_stopped_after_an_error_says_so(string options, bool isShutDown) =>
-        Assert.Equal(isShutDown, MountTable.Above("/srv", [$"30 1 8:1 / / rw,relatime - ext4 /dev/sda1 {options}"])?.IsShutDown);
+    [InlineData("rw - ext4 /dev/sda1 rw,errors=remount-ro", false)]
+    [InlineData("ro - ext4 /dev/sda1 ro", false)] // mounted so on purpose
+    [InlineData("rw - squashfs /dev/loop0 ro", false)] // never writable
+    [InlineData("rw - btrfs /dev/sda1 ro", true)]
+    [InlineData("rw - ext4 /dev/sda1 rw,shutdown", true)]
+    [InlineData("rw - ext4 /dev/sda1 rw,errors=remount-ro,emergency_ro", true)]
+    public void A_file_system_that_has_stopped_after_an_error_says_so(string options, bool refusesWrites) =>
+        Assert.Equal(refusesWrites, MountTable.Above("/srv", [$"30 1 8:1 / / {options}"])?.RefusesWrites("/"));
 }

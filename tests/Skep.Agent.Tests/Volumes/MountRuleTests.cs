@@ -43,6 +43,17 @@ public sealed class MountRuleTests
         Assert.False(MountRule.HasChanged(shared, shared));
     }
 
+    [Theory]
+    [InlineData(2, 40, true)]
+    [InlineData(2, 20, false)] // FAT was mounted again
+    [InlineData(1, 40, false)] // the used directory was deleted
+    public void A_directory_is_replaced_by_one_with_another_inode_and_birth_time(ulong inode, int createdAt, bool isReplaced)
+    {
+        var found = new BindSource(Directory("/srv/disk", mountCreatedAt: 10, createdAt)) { Inode = inode };
+
+        Assert.Equal(isReplaced, MountRule.IsReplaced(found, new(Use) { Inode = 1 }));
+    }
+
     [Fact]
     public void A_file_is_not_checked() => Assert.False(MountRule.HasChanged(new() { Kind = Kind.Other, MountPoint = "/" }, Use));
 

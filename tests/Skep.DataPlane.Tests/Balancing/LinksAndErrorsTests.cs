@@ -1,4 +1,5 @@
 using Skep.DataPlane.Balancing.Configuration;
+using Skep.DataPlane.Balancing.Neighbors;
 using Skep.DataPlane.Balancing.Pipeline;
 using Skep.DataPlane.Packets;
 
@@ -73,6 +74,36 @@ public sealed class LinksAndErrorsTests
         byte[]? passed = rig.ToBack(packet);
         Assert.NotNull(passed);
         Assert.Equal(Rig.MacOf(backend), MacAddress.Read(passed));
+    }
+
+    [Fact]
+    public void A_backend_that_stops_replying_is_silent_after_30_seconds_and_keeps_its_traffic()
+    {
+        using var rig = new Rig(Rig.Config(Rig.Service(BalanceMode.Nat, 1)));
+        IpAddr address = Rig.Backend4(1);
+        Neighbor backend = rig.Tables.Current.KnownNeighbors.Single(neighbor => neighbor.Address == address);
+        byte[] reply = Frames.Arp(2, Rig.MacOf(address), address, Rig.BackMac, IpAddr.Parse("10.0.0.1"), Rig.BackMac);
+        rig.ToFront(reply);
+
+        Run(seconds: 28);
+        Assert.False(backend.IsSilent);
+        Run(seconds: 2);
+        Assert.True(backend.IsSilent);
+
+        byte[]? passed = rig.ToBack(Frames.Frame(Frames.Tcp(Rig.Client4, 1, Rig.Vip4, 80, TcpFlags.Syn)));
+        Assert.Equal(Rig.MacOf(address), MacAddress.Read(passed));
+        rig.ToFront(reply);
+        Assert.False(backend.IsSilent);
+
+        void Run(int seconds)
+        {
+            for (int second = 0; second < seconds; second++)
+            {
+                rig.Time.Advance(TimeSpan.FromSeconds(1));
+                rig.Worker.RunOnce();
+                rig.Drain();
+            }
+        }
     }
 
     [Theory]

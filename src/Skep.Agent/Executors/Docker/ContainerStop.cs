@@ -22,6 +22,9 @@ internal sealed class ContainerStop(string name, string taskId, ContainerWatch w
         set => (_inProgress, field) = (value < field ? null : _inProgress, value);
     }
 
+    /// <summary>Whether the task writes to a volume or a bind. Then it does not end while its container runs.</summary>
+    public bool HasData { get; init; }
+
     /// <summary>Rounds a grace period up to whole seconds, which engines need.</summary>
     public static TimeSpan WholeSeconds(TimeSpan grace) =>
         TimeSpan.FromSeconds(Math.Ceiling(Math.Clamp(grace.TotalSeconds, 0, int.MaxValue / 2)));
@@ -31,7 +34,16 @@ internal sealed class ContainerStop(string name, string taskId, ContainerWatch w
     {
         // Cannot be cancelled, because the engine would still execute the request.
         Task stop = _inProgress is { IsCompleted: false } inProgress ? inProgress : _inProgress = RunAsync();
-        await stop.WaitAsync(ct);
+        try
+        {
+            await stop.WaitAsync(ct);
+        }
+        catch (EngineException e) when (HasData)
+        {
+            // If the task failed instead, its successor would start beside it.
+            throw new TaskTemporaryException(
+                $"the engine cannot stop its container, as on a file system that hangs; see dmesg. The engine says: {e.Message}", e);
+        }
     }
 
     /// <summary>Kills the container immediately, and returns when it has stopped.</summary>

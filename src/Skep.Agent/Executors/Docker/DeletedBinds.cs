@@ -1,4 +1,3 @@
-using Docker.DotNet.Models;
 using Skep.Api;
 using Skep.Specs;
 using SpecMount = Docker.Swarmkit.V1.Mount;
@@ -11,32 +10,24 @@ namespace Skep.Agent.Executors.Docker;
 /// </summary>
 internal sealed class DeletedBinds(SwarmTask task)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
-
     private readonly List<(string Path, string Target)> _binds =
     [
         .. task.Spec.Container.Mounts.Where(static m => m.Type == SpecMount.Types.Type.Bind).Select(static m => (m.Source, m.Target)),
         .. HostBinds.BoundDevicesOf(task.Spec),
     ];
 
-    /// <summary>How often to check, because the engine sends no event; null for a task without binds.</summary>
-    public TimeSpan? CheckInterval => _binds.Count > 0 ? Interval : null;
+    public bool HasBinds => _binds.Count > 0;
 
-    /// <summary>Describes the first such bind; null if there is none, or if this node cannot see the container's process.</summary>
-    public string? Find(ContainerInspectResponse? container)
+    /// <summary>Describes the first such bind, with its fix; null if there is none.</summary>
+    public string? Find(RunningContainer container)
     {
-        if (_binds.Count == 0 || container?.State is not { Running: true, Pid: var pid } || !ContainerProcess.BelongsTo(pid, container.ID))
-        {
-            return null;
-        }
-
         // Editors and package managers replace files all the time, and the container can still read the old one.
-        List<string> deleted = [.. MountTable.Of(pid).Where(static mount => mount.IsDeleted).Select(static mount => mount.Point)];
+        List<string> deleted = [.. container.Mounts.Where(static mount => mount.IsDeleted).Select(static mount => mount.Point)];
         (string? path, string target) = _binds.Find(bind =>
-            deleted.Contains(ContainerMismatch.Normalize(bind.Target)) && WasDirectory($"/proc/{pid}/root/{bind.Target}", bind.Path));
+            deleted.Contains(ContainerMismatch.Normalize(bind.Target)) && WasDirectory($"{container.Root}/{bind.Target}", bind.Path));
         return path is not null
             ? $"mount {UserText.Short(target)}: its directory {UserText.Short(path)} was deleted on the node, so the "
-                + "container cannot read or write files there"
+                + $"container cannot read or write files there. {TaskReplacement.Advise(task)}"
             : null;
     }
 

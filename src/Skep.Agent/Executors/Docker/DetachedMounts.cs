@@ -11,16 +11,12 @@ namespace Skep.Agent.Executors.Docker;
 internal sealed class DetachedMounts(SwarmTask task, DiskInspections disks)
 {
     /// <summary>Describes the first such mount, with its fix; null if there is none, or if this node cannot tell.</summary>
-    public async Task<string?> FindAsync(ContainerInspectResponse? container, CancellationToken ct)
+    public async Task<string?> FindAsync(RunningContainer container, CancellationToken ct)
     {
-        List<(MountPoint Inner, MountPoint Outer)> nested = FindNested(container?.Mounts ?? []);
-        if (nested.Count == 0 || container?.State is not { Running: true, Pid: var pid } || !ContainerProcess.BelongsTo(pid, container.ID))
-        {
-            return null;
-        }
+        List<(MountPoint Inner, MountPoint Outer)> nested = FindNested(container.Requested);
 
         // The process of a sandbox, such as gVisor, has neither mount.
-        HashSet<string> listed = [.. MountTable.Of(pid).Select(static mount => mount.Point)];
+        HashSet<string> listed = [.. container.Mounts.Select(static mount => mount.Point)];
         nested.RemoveAll(pair => listed.Contains(TargetOf(pair.Inner)) || !listed.Contains(TargetOf(pair.Outer)));
         if (nested.Count == 0 || !Environment.IsPrivilegedProcess)
         {
@@ -29,7 +25,7 @@ internal sealed class DetachedMounts(SwarmTask task, DiskInspections disks)
 
         // A target with a symbolic link is listed under another path. Only root can look into a container.
         List<(MountPoint Inner, MountPoint Outer)>? detached = await disks.RunAsync(
-            $"mount points of task {task.Id}", () => nested.FindAll(pair => HasNoLink($"/proc/{pid}/root", TargetOf(pair.Inner))), ct);
+            $"mount points of task {task.Id}", () => nested.FindAll(pair => HasNoLink(container.Root, TargetOf(pair.Inner))), ct);
         return detached is [var (inner, outer), ..]
             ? $"mount {UserText.Short(TargetOf(inner))}: {TaskErrors.DisplacedBind(inner.Source ?? "")}, because its mount point in "
                 + $"{UserText.Short(outer.Source ?? "")} was deleted or renamed. Save what it has written there since, which the next "

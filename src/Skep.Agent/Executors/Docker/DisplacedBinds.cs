@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Docker.DotNet.Models;
 using Skep.Api;
 using Skep.Specs;
 using Skep.Storage;
@@ -16,42 +15,37 @@ internal sealed class DisplacedBinds(SwarmTask task, EngineServices services)
     private readonly List<(string Path, string Target)> _binds =
         [.. HostBinds.WrittenBy(task.Spec), .. HostBinds.BoundDevicesOf(task.Spec)];
 
-    /// <summary>Describes the first such bind, with its fix; null if there is none, or if this node cannot tell.</summary>
-    public async Task<string?> FindAsync(ContainerInspectResponse? container, CancellationToken ct)
+    /// <summary>Describes such a bind, with its fix; null if there is none. A failed file system comes last.</summary>
+    public async Task<string?> FindAsync(RunningContainer container, CancellationToken ct)
     {
-        if (_binds.Count == 0 || container?.State is not { Running: true, Pid: var pid } || !ContainerProcess.BelongsTo(pid, container.ID))
-        {
-            return null;
-        }
-
+        List<string> faults = [];
         foreach ((string path, string target) in _binds)
         {
             string mountPoint = ContainerMismatch.Normalize(target);
-            string fault = await services.Disks.RunAsync($"{path} in task {task.Id}", () => Inspect(pid, path, mountPoint), ct)
+            string fault = await services.Disks.RunAsync($"{path} in task {task.Id}", () => Inspect(container, path, mountPoint), ct)
                 ?? TaskErrors.FileSystemUnresponsive(path);
             if (fault.Length > 0 && await IsEnginePathAsync(container, path, mountPoint, ct))
             {
-                return $"mount {UserText.Short(target)}: {fault}";
+                faults.Add($"mount {UserText.Short(target)}: {fault}");
             }
         }
-        return null;
+        return faults.OrderBy(TaskErrors.IsFileSystemFault).FirstOrDefault();
     }
 
     // The fault and its fix; empty if there is none.
-    private string Inspect(long pid, string path, string mountPoint)
+    private string Inspect(RunningContainer container, string path, string mountPoint)
     {
-        // A target that is not listed has a link, which would resolve outside the container. One listed twice is covered by a later mount.
-        if (MountTable.Of(pid).FindAll(mount => mount.Point == mountPoint) is not [{ IsDeleted: false } only])
+        if (container.MountAt(mountPoint) is not { IsDeleted: false } mount)
         {
             return "";
         }
-        if (only.IsShutDown)
+        if (mount.RefusesWrites(container.Root + mountPoint))
         {
             return TaskErrors.FileSystemShutDown(path);
         }
         try
         {
-            bool isDisplaced = HostDirectory.IdentityOf($"/proc/{pid}/root{mountPoint}") is { } inContainer
+            bool isDisplaced = HostDirectory.IdentityOf(container.Root + mountPoint) is { } inContainer
                 && HostDirectory.IdentityOf(path) != inContainer;
             return isDisplaced
                 ? $"{TaskErrors.DisplacedBind(path)}, so the next task would lack those files. Undo the mount, unmount or rename that has "
@@ -70,13 +64,13 @@ internal sealed class DisplacedBinds(SwarmTask task, EngineServices services)
     }
 
     // Whether the engine would give that very path to the next task. It keeps the device with which a volume was created.
-    private async Task<bool> IsEnginePathAsync(ContainerInspectResponse container, string path, string mountPoint, CancellationToken ct)
+    private async Task<bool> IsEnginePathAsync(RunningContainer container, string path, string mountPoint, CancellationToken ct)
     {
         if (await EngineMountNamespace.WhyNotSharedAsync(services.Options.Socket, ct) is not null)
         {
             return false;
         }
-        if (container.Mounts?.FirstOrDefault(mount => mount.Destination == mountPoint)?.Name is not { Length: > 0 } name)
+        if (container.Requested.FirstOrDefault(mount => mount.Destination == mountPoint)?.Name is not { Length: > 0 } name)
         {
             return true;
         }

@@ -33,9 +33,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
     private readonly ContainerFiles _files;
     private readonly ContainerOverlays _overlays;
     private readonly ContainerMounts _mounts;
-    private readonly DeletedBinds _deletedBinds;
-    private readonly DisplacedBinds _displacedBinds;
-    private readonly DetachedMounts _detachedMounts;
+    private readonly MountChecks _mountChecks;
     private readonly ContainerCreation _creation;
     private readonly ContainerEngineApi _engineApi;
     private readonly SharedNetwork? _sharedNetwork;
@@ -56,12 +54,10 @@ internal sealed class DockerController : IController, IReachableController, IExe
         _healthTimer = new PodmanHealthTimer(services);
         _files = new ContainerFiles(services.Engine, _name);
         _mounts = new ContainerMounts(task, dependencies, _overlays, services);
-        _deletedBinds = new DeletedBinds(task);
-        _displacedBinds = new DisplacedBinds(task, services);
-        _detachedMounts = new DetachedMounts(task, services.Disks);
+        _mountChecks = new MountChecks(task, services);
         _engineApi = new ContainerEngineApi(task, services);
         _creation = new ContainerCreation(_name, task, _watch, _overlays, services);
-        _stop = new ContainerStop(_name, task.Id, _watch, services) { Grace = GraceOf(task) };
+        _stop = new ContainerStop(_name, task.Id, _watch, services) { Grace = GraceOf(task), HasData = WrittenData.Of(task).Any() };
         _process = new ContainerProcess(_watch, _stop, dependencies.Network);
         _sharedNetwork = SharedNetwork.Of(task, services);
         _run = SkepLabels.Of(task)[SkepLabels.Run] is null ? null : new ContainerRun(new(_name, services), task.Id, _watch, services);
@@ -265,7 +261,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             [
                 _sharedNetwork is null ? _health.PollInterval : SharedNetwork.CheckInterval,
                 needsPortRules ? PodmanPorts.CheckInterval : null,
-                _deletedBinds.CheckInterval, // of all three checks of mounts
+                _mountChecks.Interval,
                 await _healthTimer.RunIfDueAsync(container, ct),
             ];
             await _watch.NextAsync(inspection, ct, nextChecks.Min());
@@ -387,15 +383,13 @@ internal sealed class DockerController : IController, IReachableController, IExe
         }
 
         // These come first, because the advice for the other faults would abandon the files that the task has written.
-        string? displaced =
-            await _displacedBinds.FindAsync(inspection.Container, ct) ?? await _detachedMounts.FindAsync(inspection.Container, ct);
-        if (displaced is not null)
+        if (await _mountChecks.FindAsync(inspection.Container, ct) is { } ofMounts)
         {
-            return displaced;
+            return ofMounts;
         }
 
         // A running task may still be of use, and an upgrade alone restarts nothing. So the user decides when it is replaced.
-        string? fault = lacksPortRules ? PodmanPorts.Closed : FindMismatch(inspection) ?? _deletedBinds.Find(inspection.Container);
+        string? fault = lacksPortRules ? PodmanPorts.Closed : FindMismatch(inspection);
         return fault is null ? "" : $"{fault}. {TaskReplacement.Advise(_task)}";
     }
 

@@ -58,6 +58,9 @@ internal static partial class DockerLog
     [LoggerMessage(8940, LogLevel.Debug, "cannot compare {Path} with the directory that task {TaskId} has: {Reason}")]
     public static partial void BindNotCompared(ILogger logger, string path, string taskId, string reason);
 
+    [LoggerMessage(8937, LogLevel.Debug, "cannot read the mounts of task {TaskId}: {Reason}")]
+    public static partial void MountsNotRead(ILogger logger, string taskId, string reason);
+
     [LoggerMessage(8939, LogLevel.Warning, "volume {Volume} stays in the engine with what the removed {Container} has written to {Path}")]
     public static partial void VolumeLeft(ILogger logger, string volume, string container, string path);
 }

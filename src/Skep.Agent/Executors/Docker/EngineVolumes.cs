@@ -236,7 +236,7 @@ internal sealed class EngineVolumes(EngineServices services) : IVolumeDirectorie
             // Inspecting it comes first, because that triggers an automount.
             BindSource source = HostDirectory.Inspect(path);
             MountEntry? mount = MountTable.Above(HostPath.Resolve(path));
-            if (mount is { IsShutDown: true })
+            if (mount is not null && mount.RefusesWrites(mount.Point))
             {
                 throw new TaskTemporaryException(TaskErrors.FileSystemShutDown(path));
             }

@@ -7,6 +7,9 @@ namespace Skep.DataPlane.Balancing.Neighbors;
 /// </summary>
 public sealed class Neighbor(IpAddr address, int port)
 {
+    private const int ProbesUntilSilent = 10;
+
+    private int _unansweredProbes;
     private long _mac;
     private long _confirmedMs = long.MinValue;
     private long _probedMs = long.MinValue;
@@ -21,8 +24,12 @@ public sealed class Neighbor(IpAddr address, int port)
 
     internal bool IsKnown => Volatile.Read(ref _mac) != 0;
 
+    /// <summary>Whether it has stopped replying. Its address stays in use, because an overloaded port loses replies too.</summary>
+    internal bool IsSilent => Volatile.Read(ref _unansweredProbes) >= ProbesUntilSilent;
+
     internal void Learn(MacAddress mac, long nowMs)
     {
+        Volatile.Write(ref _unansweredProbes, 0);
         Volatile.Write(ref _mac, (long)mac.Value);
         Volatile.Write(ref _confirmedMs, nowMs);
     }
@@ -40,6 +47,7 @@ public sealed class Neighbor(IpAddr address, int port)
             return false;
         }
         Volatile.Write(ref _probedMs, nowMs);
+        Interlocked.Increment(ref _unansweredProbes);
         return true;
     }
 }

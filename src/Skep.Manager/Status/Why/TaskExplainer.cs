@@ -278,7 +278,8 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     private static Reason AfterStop(SwarmTask old) => new()
     {
         Kind = Kind.WaitsForOld,
-        Summary = $"it starts when task {old.Id}, which it replaces, has stopped; that task is {WireNames.Of(old.Observed())}",
+        Summary = $"it starts when task {old.Id}, which it replaces, has stopped; that task is {WireNames.Of(old.Observed())}"
+            + (old.Status?.Err is { Length: > 0 } error ? $": {error}" : ""),
         TaskId = old.Id,
     };
 

@@ -72,7 +72,7 @@ internal sealed partial class VolumeChecker(
             await store.UpdateAsync(tx => needsPerson = BindReview.Of(tx, node, report)?.Write(tx, found, ofBinds) == true, ct);
         }
         if (ofBinds.WaitReason.Length == 0
-            && store.Read(view => WhyWaitForDevice(view, node, report) ?? WhyWaitForTwin(view, node, report)) is { } reason)
+            && store.Read(view => WhyWaitForDirectory(view, node, report) ?? WhyWaitForTwin(view, node, report)) is { } reason)
         {
             (ofBinds.WaitReason, needsPerson) = (reason, true);
         }
@@ -85,15 +85,17 @@ internal sealed partial class VolumeChecker(
         return instructions;
     }
 
-    // The identity of a volume with the option device is in the engine's directory, so it stays when the disk of its files is missing.
-    private static string? WhyWaitForDevice(IStoreView view, Node node, VolumeReport report)
+    private static string? WhyWaitForDirectory(IStoreView view, Node node, VolumeReport report)
     {
         if (view.Get<SwarmTask>(report.TaskId) is not { } task || !task.IsWanted() || task.Observed() == TaskState.Running)
         {
             return null;
         }
+
+        // The identity of a volume with the option device is in the engine's directory, so it stays when the disk of its files is missing.
         HashSet<string> devices = [.. HostBinds.DevicesOf(task.Spec).Select(static device => device.Path)];
-        return report.BindSources.Where(source => devices.Contains(source.Path)).WhyWaitForMount(node);
+        return report.BindSources.Where(source => devices.Contains(source.Path)).WhyWaitForMount(node)
+            ?? ReplacedDirectories.WhyWait(view, node, task, report.BindSources);
     }
 
     // Other containers may share a task's data. One with its image and command is the same server, such as a leftover of Compose.
@@ -128,7 +130,7 @@ internal sealed partial class VolumeChecker(
     // A service records one wait. Replicas that replaced each other's would write to the store at each of their attempts.
     private static bool IsOtherSlotWaiting(IStoreView view, SwarmTask task, Service service) =>
         ServiceData.Of(view, service) is { WaitReason.Length: > 0 } recorded && view.Get<SwarmTask>(recorded.WaitingTaskId) is { } other
-        && other.Slot != task.Slot && other.IsWanted() && other.Observed() <= TaskState.Ready;
+        && !other.SharesSlotWith(task) && other.IsWanted() && other.Observed() <= TaskState.Ready;
 
     // Changes the records that disagree with a node's disk.
     private async Task ReviewAsync(Node node, IEnumerable<DiskVolume> disks, CancellationToken ct)

@@ -14,7 +14,6 @@ namespace Skep.Node.Services.Streams;
 /// <summary>The broker that <c>--streams</c> enables, on a manager or a worker.</summary>
 internal sealed partial class BrokerOnNode(NodeContext node, IPEndPoint listen) : INodeService
 {
-    private const int EIO = 5;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = node.Logger<BrokerOnNode>();
@@ -32,7 +31,7 @@ internal sealed partial class BrokerOnNode(NodeContext node, IPEndPoint listen) 
         {
             Open(options);
         }
-        catch (IOException e) when ((e is DiskException disk ? disk.Errno : e.HResult) is Libc.ENOSPC or Libc.EDQUOT or EIO)
+        catch (IOException e) when ((e is DiskException disk ? disk.Errno : e.HResult) is Libc.ENOSPC or Libc.EDQUOT or Libc.EIO)
         {
             _retrying = RetryAsync(options, e);
         }

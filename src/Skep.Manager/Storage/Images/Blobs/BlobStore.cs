@@ -20,7 +20,6 @@ internal sealed class BlobStore(
     private const int MinProgressBytes = 64 * 1024;
 
     // .NET puts the errno into HResult.
-    private const int EIO = 5;
     private const int ENOSPC = 28;
     private const int EDQUOT = 122;
 
@@ -172,7 +171,7 @@ internal sealed class BlobStore(
         {
             throw Refusal.NotFound($"this manager does not have blob {digest}");
         }
-        catch (Exception e) when (e is InvalidDataException or IOException { HResult: EIO })
+        catch (Exception e) when (e is InvalidDataException or IOException { HResult: Libc.EIO })
         {
             if (files.Quarantine(digest, writtenAt()))
             {

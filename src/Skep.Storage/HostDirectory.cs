@@ -86,10 +86,10 @@ public static class HostDirectory
     }
 
     /// <summary>
-    /// Whether the local file system of a path has shut down after an error. Its directories may still be listed from the cache, but
-    /// a request for an extended attribute fails.
+    /// Whether a request for an extended attribute fails with an I/O error, as it does once a local file system has shut down. Its
+    /// directories may still be listed from the cache.
     /// </summary>
-    public static bool IsShutDown(string path) =>
+    public static bool HasIOError(string path) =>
         FileCalls.GetAttribute(FileCalls.Terminated(Encoding.UTF8.GetBytes(path)), "user.skep\0"u8, [], 0) < 0
         && FileCalls.LastError == Libc.EIO;
 

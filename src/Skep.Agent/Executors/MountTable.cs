@@ -17,7 +17,7 @@ internal sealed record MountEntry(string Id, string ParentId, string Root, strin
 
     /// <summary>Adds what the table does not show: XFS, and ext4 in Linux 6.12 to 6.14. It writes nothing, and may block.</summary>
     /// <param name="directory">A path on this mount.</param>
-    public bool RefusesWrites(string directory) => IsOnDisk && (IsShutDown || HostDirectory.IsShutDown(directory));
+    public bool RefusesWrites(string directory) => IsOnDisk && (IsShutDown || HostDirectory.HasIOError(directory));
 }
 
 /// <summary>Reads the mounts of a process; see proc_pid_mountinfo(5).</summary>

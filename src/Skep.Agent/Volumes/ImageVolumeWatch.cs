@@ -31,6 +31,8 @@ internal sealed class ImageVolumeWatch(IImageVolumeController controller, Volume
         // The number of written volumes in the last report that was delivered.
         int reported = -1;
         int attempts = 1;
+
+        // Only a replicated service can be pinned to its binds.
         bool hasBinds = current() is { JobIteration: null, Slot: > 0 } && VolumeReports.BindsOf(current()).Count > 0;
 
         // The leader judges binds differently once it knows that their task runs.

@@ -92,14 +92,15 @@ public sealed record VolumeWait(string Summary, string Advice, NodeState? Node =
     // A directory is only in the backups of its stack.
     private static string AdviseRestore(string? volume, string? stack)
     {
-        string ofVolume = $"If the node is lost, restore a backup: swarmctl volume restore {volume} --replace --node NODE. ";
-        string ofStack = $"swarmctl stack restore {stack} --replace. ";
+        string ofVolume = $"swarmctl volume restore {volume} --replace --node NODE. ";
+        string ofStack = $"If the node is lost and its stack has backups, restore the whole stack: swarmctl stack restore {stack} "
+            + "--replace. ";
         return (volume, stack) switch
         {
             (null, null) => "",
-            (null, _) => $"If the node is lost, restore the whole stack from its backup: {ofStack}",
-            (_, null) => ofVolume,
-            _ => $"{ofVolume}If only its stack has backups, restore all its volumes: {ofStack}",
+            (null, _) => ofStack,
+            (_, null) => $"If the node is lost and the volume has backups, restore one: {ofVolume}",
+            _ => $"{ofStack}If only the volume has: {ofVolume}",
         };
     }
 

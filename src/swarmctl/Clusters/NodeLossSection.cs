@@ -43,7 +43,7 @@ internal static class NodeLossSection
         string scope = loss.CheckedNodes < loss.TotalNodes ? $" (checked the {loss.CheckedNodes} fullest of {loss.TotalNodes})" : "";
         output.WriteLine();
         output.WriteLine(loss.CriticalNodes == 0
-            ? $"Spare capacity: all tasks still fit without any one node{scope}"
+            ? $"Spare capacity: the running tasks still fit without any one node{scope}"
             : $"Spare capacity: {UserText.Count(loss.CriticalNodes, "node")} cannot be spared{scope}; see swarmctl node drain --dry-run");
         foreach (NodeLoss node in loss.Nodes.Take(MaxNodes))
         {

@@ -40,7 +40,8 @@ internal static class TaskWatch
             if (reason.Length > 0 && reason != said && s.Now - begun > TimeSpan.FromSeconds(1))
             {
                 said = reason;
-                string cause = reason.Replace("waiting, because ", "because ", StringComparison.Ordinal);
+                string cause = reason.Replace("waiting, because ", "because ", StringComparison.Ordinal)
+                    .Replace("waiting for ", "for ", StringComparison.Ordinal);
                 s.Errors.WriteLine($"Waiting: {WireNames.Of(task!.Status.State)}, {cause}");
             }
             await Task.Delay(Pause, s.Time, ct);

@@ -58,4 +58,23 @@ public sealed class A_directory_that_was_exchanged
             await c.UntilPrintsAsync($"^{log}$", "exec", "shop_uploads", "cat", "/data/log");
         }
     }
+
+    [Fact]
+    public async Task Keeps_a_further_replica_waiting_until_it_is_accepted()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        using var project = new Project(c, "shop", Compose);
+        string files = project.PathOf("files");
+        project.Write("files/log", "current\n");
+        project.Write(".env", $"FILES={files}\nMODE=replicated");
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+        project.Write("copy/log", "old\n");
+        await c[1].Machine.RunAsync($"mv {files} {files}.old; mv {project.PathOf("copy")} {files}");
+
+        await c.Skep.OkAsync("service", "scale", "shop_uploads=2", "--detach");
+
+        await c.UntilPrintsAsync("is not the directory that the previous task had", "service", "why", "shop_uploads");
+        await c[1].Machine.RunAsync($"touch {files}/.skep-accept");
+        await c.UntilPrintsAsync("^old\nstarted\n$", "exec", "shop_uploads.2", "cat", "/data/log");
+    }
 }

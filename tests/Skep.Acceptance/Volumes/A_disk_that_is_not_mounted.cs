@@ -134,6 +134,27 @@ public sealed class A_disk_that_is_not_mounted
     }
 
     [Fact]
+    public async Task Suspends_the_scheduled_backups_if_memory_is_accepted_in_its_place()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        using var project = new Project(c, "shop", Compose);
+        string files = project.PathOf("files");
+        project.Write("files/log", "current\n");
+        project.Write(".env", $"FILES={files}");
+        await AddRepositoryAsync(c, project);
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+        await c.Skep.OkAsync("stack", "backup", "shop", "--repository", "offsite");
+        _ = (await project.StackAsync(c[1], "stop", "shop")).Ok;
+        await c[1].Machine.RunAsync($"mount -t tmpfs memory {files}; touch {files}/.skep-accept");
+
+        _ = (await project.StackAsync(c[1], "start", "shop")).Ok;
+        project.Write("compose.yaml", Compose + "\nx-skep: { backup: { repository: offsite, schedule: '* * * * *' } }");
+        _ = (await project.StackAsync(c[1], "deploy")).Ok;
+
+        await c.UntilPrintsAsync("is suspended, because .* is not on its node's disk, and had data", "cluster", "status");
+    }
+
+    [Fact]
     public async Task Keeps_a_global_service_from_the_old_copy_too()
     {
         await using LanCluster c = await LanCluster.StartAsync(1);

@@ -47,7 +47,7 @@ public sealed class A_disk_that_refuses_writes
         {
             await c.Skep.OkAsync("service", "update", "shop_uploads", "--force", "--detach");
 
-            await c.UntilPrintsAsync("that task is running: the engine cannot stop its container", "service", "why", "shop_uploads");
+            await c.UntilPrintsAsync("still stopping.*the engine cannot stop its container", "service", "why", "shop_uploads");
         }
         finally
         {

@@ -133,7 +133,7 @@ public sealed class A_project_that_moves_in_with_its_data : IAsyncLifetime
 
     private async Task IsRenamedAsync()
     {
-        Assert.Contains("deploy with --prune", (await StackAsync("deploy", "postgres")).Errors, StringComparison.Ordinal);
+        Assert.Contains("add --prune", (await StackAsync("deploy", "postgres")).Errors, StringComparison.Ordinal);
         Said withoutImage = await StackAsync("deploy", "postgres", "127.0.0.1:1/absent", "--prune");
         Assert.Contains("not stopped, because the image", withoutImage.Output + withoutImage.Errors, StringComparison.Ordinal);
         await _c.RunsAsync("app_db", 1);

@@ -112,6 +112,26 @@ public sealed class The_backup_schedule_of_a_stack
     }
 
     [Fact]
+    public void Lacks_nothing_of_a_job_that_has_not_run_yet_and_shares_the_directory_of_a_service()
+    {
+        var files = new Mount { Type = Mount.Types.Type.Bind, Source = "/srv/files", Target = "/files" };
+        StackService uploads = Shop.Service("uploads").With(spec =>
+        {
+            spec.Annotations.Labels["skep.bind-node"] = "n1";
+            spec.Task.Container.Mounts.Add(files);
+        });
+        StackService cleanup = Shop.Job("cleanup").With(spec =>
+        {
+            spec.Annotations.Labels["skep.schedule"] = "@yearly";
+            spec.Task.Container.Mounts.Add(files);
+        });
+
+        _c.Succeed(WithBackup(Shop.Of(uploads, cleanup)));
+
+        Assert.Empty(Problems);
+    }
+
+    [Fact]
     public void Covers_the_volumes_that_the_status_lists_without_it()
     {
         StackSpec stack = Shop.Of(Shop.Service("db").With(static spec => spec.Task.Container.Mounts.Add(Volume("shop_data"))));

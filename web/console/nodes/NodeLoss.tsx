@@ -48,7 +48,7 @@ export function SpareCapacity() {
       }
       rows={result && rowsOf(result)}
       keyOf={(loss) => loss.node_id}
-      empty="All tasks still fit without any one of these nodes."
+      empty="The running tasks still fit without any one of these nodes."
       columns={[
         ["Node", (loss) => <NodeLink id={loss.node_id} name={loss.node_name} />],
         ["Also lost", (loss) => <SoleRoles loss={loss} of={result} />],

@@ -15,7 +15,7 @@ internal sealed class DirectorySteps(string path)
 
     public VolumeDirectory Existing => Directory.Exists(path)
         ? VolumeDirectory.OfHostPath(path)
-        : throw new IOException($"the directory {Name} is missing; see swarmctl cluster status");
+        : throw new IOException($"the directory {Name} is missing, or its file system has failed; see swarmctl cluster status");
 
     private string Name => UserText.Short(path);
 

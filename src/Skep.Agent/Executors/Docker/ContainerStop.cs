@@ -34,16 +34,7 @@ internal sealed class ContainerStop(string name, string taskId, ContainerWatch w
     {
         // Cannot be cancelled, because the engine would still execute the request.
         Task stop = _inProgress is { IsCompleted: false } inProgress ? inProgress : _inProgress = RunAsync();
-        try
-        {
-            await stop.WaitAsync(ct);
-        }
-        catch (EngineException e) when (HasData)
-        {
-            // If the task failed instead, its successor would start beside it.
-            throw new TaskTemporaryException(
-                $"the engine cannot stop its container, as on a file system that hangs; see dmesg. The engine says: {e.Message}", e);
-        }
+        await stop.WaitAsync(ct);
     }
 
     /// <summary>Kills the container immediately, and returns when it has stopped.</summary>
@@ -72,6 +63,23 @@ internal sealed class ContainerStop(string name, string taskId, ContainerWatch w
             return;
         }
 
+        try
+        {
+            await StopRunningAsync(running);
+        }
+        catch (EngineException e) when (HasData)
+        {
+            // If the task failed instead, its successor would start beside it.
+            throw new TaskTemporaryException(
+                $"the engine cannot stop its container, as on a file system that hangs; see dmesg. The engine says: {e.Message}", e);
+        }
+
+        watch.Invalidate();
+        services.StopMarks.Remove(taskId);
+    }
+
+    private async Task StopRunningAsync(Inspection running)
+    {
         if (services.StopMarks.Of(taskId) is { } requestedAt)
         {
             await WaitOutAsync(requestedAt + Grace);
@@ -86,9 +94,6 @@ internal sealed class ContainerStop(string name, string taskId, ContainerWatch w
             TimeSpan whole = WholeSeconds(Grace);
             await RequestAsync($"stop?t={whole.TotalSeconds}", whole + EngineClient.RequestTimeout);
         }
-
-        watch.Invalidate();
-        services.StopMarks.Remove(taskId);
     }
 
     private async Task SignalAsync(string signal)

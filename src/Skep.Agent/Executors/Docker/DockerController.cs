@@ -246,10 +246,7 @@ internal sealed class DockerController : IController, IReachableController, IExe
             await RequireSharedNetworkAsync(container, ct);
             if (_health.IsUnhealthy(container) || _healthTimer.HasGivenUp)
             {
-                _health.MarkUnhealthy();
-                await _dependencies.ReportProblemAsync(_health.DescribeFailingCheck(container));
-                await (_dependencies.Network?.WithdrawAsync(ct) ?? Task.CompletedTask);
-                await ShutdownAsync(ct);
+                await StopUnhealthyAsync(container, ct);
                 throw new TaskRejectedException(_health.DescribeUnhealthy(container));
             }
 
@@ -374,6 +371,23 @@ internal sealed class DockerController : IController, IReachableController, IExe
         Pid = (int)container.State!.Pid,
         ExitCode = (int)container.State!.ExitCode,
     };
+
+    private async Task StopUnhealthyAsync(ContainerInspectResponse container, CancellationToken ct)
+    {
+        string problem = _health.DescribeFailingCheck(container);
+        _health.MarkUnhealthy();
+        await _dependencies.ReportProblemAsync(problem);
+        await (_dependencies.Network?.WithdrawAsync(ct) ?? Task.CompletedTask);
+        try
+        {
+            await ShutdownAsync(ct);
+        }
+        catch (TaskTemporaryException e)
+        {
+            // The error takes the problem's place in the status, and the task must not count as healthy meanwhile.
+            throw new TaskTemporaryException($"{problem}; {e.Message}", e);
+        }
+    }
 
     private async Task<string> FindProblemAsync(Inspection inspection, bool lacksPortRules, CancellationToken ct)
     {

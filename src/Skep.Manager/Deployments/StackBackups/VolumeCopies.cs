@@ -68,6 +68,11 @@ internal sealed class VolumeCopies(OperationAttempt attempt, StackRepository rep
         if (first.IsNoDirectory)
         {
             string gap = $"the path {UserText.Short(volume.Path)} of {volume.Services[0]}, which is no directory on its node's disk";
+            bool wasAccepted = attempt.Read(view => BackupSchedules.Find(view, attempt.Stored.Backup.Volume))?.Gaps.Contains(gap) == true;
+            if (!wasAccepted)
+            {
+                await CheckHadNoDataAsync(volume, "is not on its node's disk", ct);
+            }
             manifest.Volumes.Remove(volume);
             manifest.Gaps.Add(gap);
             manifest.OtherPaths.Add(volume.Path);
@@ -80,7 +85,7 @@ internal sealed class VolumeCopies(OperationAttempt attempt, StackRepository rep
         }
         else if (first.SizeBytes == 0 && volume.Path.Length > 0)
         {
-            await CheckWasEmptyAsync(volume, ct);
+            await CheckHadNoDataAsync(volume, "is empty", ct);
         }
         for ((ulong before, ulong carried) = (ulong.MaxValue, first.SizeBytes); VolumeMove.IsAnotherPassUseful(before, carried);)
         {
@@ -90,13 +95,13 @@ internal sealed class VolumeCopies(OperationAttempt attempt, StackRepository rep
     }
 
     // A directory has no identity, as a volume has. If its disk is not mounted, its backups must not displace the good ones.
-    private async Task CheckWasEmptyAsync(BackedUpVolume directory, CancellationToken ct)
+    private async Task CheckHadNoDataAsync(BackedUpVolume directory, string state, CancellationToken ct)
     {
         if (await repository.ListAsync(directory.Name, ct) is not [.., { SizeBytes: > 0 }])
         {
             return;
         }
-        string reason = $"{StackRepository.Describe(directory)} is empty, and had data in the last backup";
+        string reason = $"{StackRepository.Describe(directory)} {state}, and had data in the last backup";
         if (attempt.Stored.Backup.Stack.Keep is null)
         {
             await attempt.WarnAsync([reason], ct);

@@ -51,7 +51,7 @@ internal sealed class VolumeTakeovers(IEnumerable<Service> undeclared, IEnumerab
         {
             return $"{conflict}: remove it first with swarmctl service rm {name}";
         }
-        return prunes ? null : $"{conflict}: deploy with --prune, which stops {name} first, or declare both services in the file";
+        return prunes ? null : $"{conflict}: add --prune, which stops {name} first, or declare both services in the file";
     }
 
     /// <summary>

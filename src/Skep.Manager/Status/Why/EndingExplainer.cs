@@ -43,8 +43,8 @@ internal static class EndingExplainer
                     _ when TaskErrors.IsUnsupportedLimit(text, TaskErrors.CpuLimit) => LimitRemedy("--cpu-limit", where, serviceName),
                     _ when TaskErrors.IsUnsupportedLimit(text, TaskErrors.PidsLimit) => LimitRemedy("--limit-pids", where, serviceName),
                     _ when task.Spec?.Container?.Mounts.Any(static mount => mount.Type == Mount.Types.Type.Bind) == true =>
-                        $"If a bound path is missing on {where}, copy or create it there. Otherwise correct the service spec with "
-                        + "swarmctl service update.",
+                        $"If a bound path is missing on {where}, copy or create it there, or add a constraint for the nodes that have it. "
+                        + "Otherwise correct the service spec with swarmctl service update.",
                     _ => "Correct the service spec with swarmctl service update.",
                 },
             },

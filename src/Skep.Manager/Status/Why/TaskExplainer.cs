@@ -250,7 +250,8 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
             Kind = Kind.Stopping,
             Summary =
                 $"its desired state is {WireNames.Of(task.DesiredState)}, but it is still stopping; it is killed after its grace period "
-                + $"of {GoDuration.Format(ServiceDefaults.StopGracePeriodOf(task.Spec))}",
+                + $"of {GoDuration.Format(ServiceDefaults.StopGracePeriodOf(task.Spec))}"
+                + (task.Status?.Err is { Length: > 0 } error ? $". Its node reports: {error}" : ""),
             NodeId = task.NodeId,
         };
 
@@ -278,8 +279,7 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
     private static Reason AfterStop(SwarmTask old) => new()
     {
         Kind = Kind.WaitsForOld,
-        Summary = $"it starts when task {old.Id}, which it replaces, has stopped; that task is {WireNames.Of(old.Observed())}"
-            + (old.Status?.Err is { Length: > 0 } error ? $": {error}" : ""),
+        Summary = $"it starts when task {old.Id}, which it replaces, has stopped; that task is {WireNames.Of(old.Observed())}",
         TaskId = old.Id,
     };
 

@@ -148,10 +148,13 @@ internal static class VolumeProblems
     /// <summary>Null if the latest backup has succeeded, the next is not overdue, and it has no gap.</summary>
     public static string? Of(BackupSchedule schedule, DateTimeOffset now)
     {
-        string? problem = schedule.SuspendedBecause.Length > 0 ? $"is suspended, because {schedule.SuspendedBecause}; check its data"
-            : schedule.Error.Length > 0 ? $"failed: {schedule.Error.TrimEnd('.')}"
-            : schedule.OverdueAt.ToDateTimeOffset() <= now ? "is overdue; see swarmctl volume operations"
-            : null;
+        string? problem = schedule switch
+        {
+            { SuspendedBecause: { Length: > 0 } reason } => $"is suspended, because {reason}; check or restore its data first",
+            { Error.Length: > 0 } => $"failed: {schedule.Error.TrimEnd('.')}",
+            _ when schedule.OverdueAt.ToDateTimeOffset() <= now => "is overdue; see swarmctl volume operations",
+            _ => null,
+        };
         if (problem is null)
         {
             return schedule.Gap.Length > 0 ? $"the backup of {VolumeBackups.Subject(schedule.Volume)} {schedule.Gap}" : null;

@@ -16,26 +16,33 @@ internal static class ReplacedDirectories
     /// <summary>Why a task must not start with these directories; null if it may.</summary>
     public static string? WhyWait(IStoreView view, Node node, SwarmTask task, IEnumerable<BindSource> sources)
     {
-        if (sources.FirstOrDefault(static source => source.IsReplaced) is not { } replaced || !IsRestart(view, node, task))
+        if (sources.FirstOrDefault(static source => source.IsReplaced) is not { } replaced || !IsRestart(view, task))
         {
             return null;
         }
         string path = UserText.Short(replaced.Path);
         return $"waiting, because {path} on {NodeNames.Of(node)} is not the directory that the previous task had, so it may lack that "
-            + "task's files. Undo the rename or link that has caused this, and the task continues. To start with what is there now "
+            + "task's files. If it was renamed, or a link was switched, undo that, and the task continues. To start with what is there now "
             + $"instead: swarmctl service update {task.ServiceAnnotations?.Name} --force";
     }
 
-    private static bool IsRestart(IStoreView view, Node node, SwarmTask task)
+    // Whether it continues the work of its slot's previous task, or joins replicas that run on the node.
+    private static bool IsRestart(IStoreView view, SwarmTask task)
     {
-        if (task.JobIteration is not null || view.Get<Service>(task.ServiceId) is not { } service)
-        {
-            return false;
-        }
-        SwarmTask? previous = view.TasksByService(service.Id)
-            .Where(other => other.Id != task.Id && other.SharesSlotWith(task) && other.Status?.Container is { ContainerId.Length: > 0 })
+        List<SwarmTask> onNode = [.. view.TasksByNode(task.NodeId).Where(other => other.ServiceId == task.ServiceId)];
+        SwarmTask? previous = (task.Slot > 0 ? view.TasksBySlot(task.ServiceId, task.Slot) : onNode)
+            .Where(other => other.Id != task.Id && other.Status?.Container is { ContainerId.Length: > 0 })
             .MaxBy(static other => other.CreatedAt());
-        return previous is { DesiredState: not TaskState.Remove } && previous.NodeId == node.Id
-            && !new DirtyCheck(service).IsDirty(previous, node);
+        return task.JobIteration is null && onNode.Exists(other =>
+            other is { DesiredState: not TaskState.Remove } && (other.Id == previous?.Id || other.Observed() == TaskState.Running)
+            && WithoutLiveSettings(other.Spec).Equals(WithoutLiveSettings(task.Spec)));
+    }
+
+    // These change while a task keeps running; see DirtyCheck.
+    private static TaskSpec WithoutLiveSettings(TaskSpec spec)
+    {
+        var rest = new TaskSpec(ImageVolumes.RemoveFrom(spec)) { Placement = null };
+        rest.Container?.PullOptions = null;
+        return rest;
     }
 }

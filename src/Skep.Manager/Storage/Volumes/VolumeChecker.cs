@@ -130,7 +130,8 @@ internal sealed partial class VolumeChecker(
     // A service records one wait. Replicas that replaced each other's would write to the store at each of their attempts.
     private static bool IsOtherSlotWaiting(IStoreView view, SwarmTask task, Service service) =>
         ServiceData.Of(view, service) is { WaitReason.Length: > 0 } recorded && view.Get<SwarmTask>(recorded.WaitingTaskId) is { } other
-        && !other.SharesSlotWith(task) && other.IsWanted() && other.Observed() <= TaskState.Ready;
+        && (task.Slot > 0 ? other.Slot != task.Slot : other.NodeId != task.NodeId)
+        && other.IsWanted() && other.Observed() <= TaskState.Ready;
 
     // Changes the records that disagree with a node's disk.
     private async Task ReviewAsync(Node node, IEnumerable<DiskVolume> disks, CancellationToken ct)

@@ -23,7 +23,8 @@ internal sealed class DataNotes(IStoreView view, Service service)
 
     private string FinalizeFirst => FinalizedRelease.Has(view, Feature.FoundData) ? "" : $"{FinalizedRelease.Command}, and then ";
 
-    private string IfCache => $"If it is a cache: {Update} --label-add {SkepLabels.Volumes.Name}={SkepLabels.PerNode}";
+    private string IfCache =>
+        $"If it is a cache, whose data may be lost: {Update} --label-add {SkepLabels.Volumes.Name}={SkepLabels.PerNode}";
 
     /// <summary>The volumes of the image and the directories that pin the service.</summary>
     public IEnumerable<Reason> Pins()

@@ -62,12 +62,12 @@ internal sealed class StackData(IStoreView view, IEnumerable<Service> services, 
         : view.TasksByService(service.Id).Where(static task => task.IsWanted()).Select(static task => task.Slot)
             .Union(NamedVolumes.SlotsWithOwnVolumes(service.Spec)).Select(slot => LocalVolumes.NextTask(service, slot));
 
-    // Such as a migration that has run beside its database.
+    // Such as a migration that has run beside its database. A job that has not run yet has written nothing elsewhere.
     private bool IsJobInDirectory(Service service, string path)
     {
-        List<string> nodeIds = [.. view.TasksByService(service.Id).Select(static task => task.NodeId).Distinct()];
-        return service.Spec.IsJob() && nodeIds is [var nodeId]
-            && Directories.Exists(directory => directory.NodeId == nodeId && HostBinds.IsWithin(path, directory.Path));
+        List<string> nodeIds = [.. view.TasksByService(service.Id).Select(static task => task.NodeId).Where(static id => id.Length > 0)];
+        return service.Spec.IsJob()
+            && Directories.Exists(directory => HostBinds.IsWithin(path, directory.Path) && nodeIds.TrueForAll(directory.NodeId.Equals));
     }
 
     private IEnumerable<string> GapsOf(Service service)

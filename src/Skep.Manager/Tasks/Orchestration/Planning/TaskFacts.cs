@@ -23,10 +23,6 @@ internal static class TaskFacts
     /// <summary>Whether a task should run, and its node is stopping it for a shutdown.</summary>
     public static bool IsStoppingWithMachine(this SwarmTask task) => task.IsWanted() && TaskErrors.IsStoppingWithMachine(task.Status);
 
-    /// <summary>Whether two tasks of a service have the same slot, or the same node if the service is global.</summary>
-    public static bool SharesSlotWith(this SwarmTask task, SwarmTask other) =>
-        task.Slot == other.Slot && (task.Slot > 0 || task.NodeId == other.NodeId);
-
     /// <summary>When the task was created.</summary>
     public static DateTimeOffset CreatedAt(this SwarmTask task) => TaskTimes.CreatedAt(task);
 

@@ -26,7 +26,7 @@ internal static class MountRule
     }
 
     /// <summary>
-    /// Whether another directory has taken the place of the used one. FAT assigns inode numbers anew at each mount, and a number that is
+    /// Whether another directory has taken the place of the used one. FAT assigns new inode numbers at each mount, and a number that is
     /// used again belonged to a deleted directory, which has left nothing behind.
     /// </summary>
     public static bool IsReplaced(BindSource found, BindSource use) =>

@@ -41,8 +41,8 @@ public static class BindAdvice
             : $"{IfCopied(service.Spec)}. To start empty, create the directory, and the file {AcceptFile.Name} in it";
         return new(
             $"the data of directory {UserText.Short(path)} is missing on node {UserText.Short(ObjectNames.Of(node))}",
-            "Mount its disk, and the task continues. To copy the files back, scale the service to 0 first, or it starts on a partial copy. "
-                + restore + otherwise);
+            "Mount its disk, or undo its rename, and the task continues. "
+                + $"To copy the files back, scale the service to 0 first, or it starts on a partial copy. {restore}{otherwise}");
     }
 
     private static string IfCopied(ServiceSpec spec) =>

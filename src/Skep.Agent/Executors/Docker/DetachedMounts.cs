@@ -28,8 +28,8 @@ internal sealed class DetachedMounts(SwarmTask task, DiskInspections disks)
             $"mount points of task {task.Id}", () => nested.FindAll(pair => HasNoLink(container.Root, TargetOf(pair.Inner))), ct);
         return detached is [var (inner, outer), ..]
             ? $"mount {UserText.Short(TargetOf(inner))}: {TaskErrors.DisplacedBind(inner.Source ?? "")}, because its mount point in "
-                + $"{UserText.Short(outer.Source ?? "")} was deleted or renamed. Save what it has written there since, which the next "
-                + $"task's mount will hide. {TaskReplacement.Advise(task)}"
+                + $"{UserText.Short(outer.Source ?? "")} was deleted or renamed. Since then it writes to that outer directory. Save "
+                + $"those files, which the next task's mount will hide. {TaskReplacement.Advise(task)}"
             : null;
     }
 

@@ -111,13 +111,17 @@ internal static class EndingExplainer
     private static string StartRemedy(string text, string where)
     {
         bool Mentions(params string[] causes) => causes.Any(c => text.Contains(c, StringComparison.OrdinalIgnoreCase));
-        return Mentions("address already in use", "port is already allocated")
-            ? $"Choose another port with --ports, or stop the process on {where} that uses it."
-            : Mentions("hostname") ? "Choose a --hostname of at most 64 letters, digits, dots and dashes."
-            : Mentions("permission denied") ? "Make the file executable for the task's user, or choose another --command or --user."
-            : Mentions("executable file not found", "no such file or directory", "the task's PATH")
-            ? "Set --command, or the first word of --args, to an executable that the task can find."
-            : "Correct the service spec with swarmctl service update.";
+        return text switch
+        {
+            _ when Mentions("address already in use", "port is already allocated") =>
+                $"Choose another port with --ports, or stop the process on {where} that uses it.",
+            _ when Mentions("hostname") => "Choose a --hostname of at most 64 letters, digits, dots and dashes.",
+            _ when Mentions("rlimit") => $"Choose a limit that the engine on {where} may set, with --ulimit-add.",
+            _ when Mentions("permission denied") => "Make the file executable for the task's user, or choose another --command or --user.",
+            _ when Mentions("executable file not found", "no such file or directory", "the task's PATH") =>
+                "Set --command, or the first word of --args, to an executable that the task can find.",
+            _ => "Correct the service spec with swarmctl service update.",
+        };
     }
 
     private static string ExitOf(Docker.Swarmkit.V1.TaskStatus status)

@@ -202,7 +202,8 @@ internal sealed class TaskExplainer(WhySnapshot cluster)
         {
             return $"Free disk space on {node}";
         }
-        bool mayHaveToStay = task.Spec?.Placement?.Constraints.Count > 0 || LocalVolumes.MountsAny(task.Spec);
+        bool mayHaveToStay = task.Spec?.Placement?.Constraints.Count > 0 || WrittenData.Of(task).Any()
+            || LocalVolumes.MountsAny(task.Spec);
         return mayHaveToStay ? $"Fix that on {node}" : $"Fix that on {node}, or move its tasks: swarmctl node drain {node}";
     }
 

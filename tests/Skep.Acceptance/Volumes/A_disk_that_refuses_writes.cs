@@ -24,7 +24,7 @@ public sealed class A_disk_that_refuses_writes
         string files = project.PathOf("files");
         await DeployOnNewDiskAsync(c, project);
 
-        await c[1].Machine.RunAsync($"echo test >/sys/fs/ext4/$(basename $(findmnt -no SOURCE {files}))/trigger_fs_error");
+        await CauseErrorAsync(c, project);
 
         await c.UntilPrintsAsync($"the file system of {files} has failed .it refuses writes", "cluster", "status");
         _ = (await project.StackAsync(c[1], "stop", "shop")).Ok;
@@ -32,6 +32,20 @@ public sealed class A_disk_that_refuses_writes
         await c.UntilPrintsAsync($"waiting for .* the file system of {files} has failed", "cluster", "status");
         await c[1].Machine.RunAsync($"umount {files} && {MountCommand(project)}");
         await c.UntilPrintsAsync("^current\n(started\n)+$", "exec", "shop_uploads.1", "cat", "/data/log");
+    }
+
+    [Fact]
+    public async Task Is_reported_for_a_volume_too()
+    {
+        await using LanCluster c = await LanCluster.StartAsync(1);
+        string compose = Compose.Replace("${FILES}:/data", "data:/data", StringComparison.Ordinal)
+            + "\nvolumes: { data: { driver_opts: { type: ext4, device: '${DEVICE}' } } }";
+        using var project = new Project(c, "shop", compose);
+        await DeployOnNewDiskAsync(c, project);
+
+        await CauseErrorAsync(c, project);
+
+        await c.UntilPrintsAsync("mount /data: the file system of .*shop_data.* has failed", "cluster", "status");
     }
 
     [Fact]
@@ -63,9 +77,15 @@ public sealed class A_disk_that_refuses_writes
     {
         string files = Directory.CreateDirectory(project.PathOf("files")).FullName;
         project.Write("content/log", "current\n");
-        project.Write(".env", $"FILES={files}");
         await c[1].Machine.RunAsync($"/usr/sbin/mkfs.ext4 -q -d {project.PathOf("content")} {project.PathOf("disk")} 16M");
         await c[1].Machine.RunAsync(MountCommand(project));
+        project.Write(".env", $"FILES={files}\nDEVICE={await DeviceAsync(c, project)}");
         _ = (await project.StackAsync(c[1], "deploy")).Ok;
     }
+
+    private static async Task<string> DeviceAsync(LanCluster c, Project project) =>
+        (await c[1].Machine.RunAsync($"findmnt --noheadings --output SOURCE {project.PathOf("files")}")).Trim();
+
+    private static async Task CauseErrorAsync(LanCluster c, Project project) =>
+        await c[1].Machine.RunAsync($"echo test >/sys/fs/ext4/{Path.GetFileName(await DeviceAsync(c, project))}/trigger_fs_error");
 }

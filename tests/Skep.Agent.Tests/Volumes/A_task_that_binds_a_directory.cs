@@ -17,6 +17,7 @@ public sealed class A_task_that_binds_a_directory
         var task = new SwarmTask
         {
             Id = Ids.New(),
+            ServiceId = Ids.New(),
             Slot = 1,
             Spec = new() { Container = new() { Image = "uploads", Mounts = { bind } } },
             Status = new() { State = TaskState.Assigned },

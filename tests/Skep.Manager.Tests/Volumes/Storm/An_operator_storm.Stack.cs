@@ -31,6 +31,7 @@ public sealed partial class An_operator_storm
     [InlineData(19697867)] // restores the cluster, and then finds a directory missing for which a task already waits
     [InlineData(67185514)] // restores the cluster while the node to which a directory has moved lacks its disk
     [InlineData(66142689)] // restores the cluster just after a directory was restored, while another node has an old copy
+    [InlineData(11251551)] // restores the cluster to when a service had no replicas, and renames it while another node has an old copy
     public Task Loses_no_write_when_the_stack_is_rolled_back_stopped_backed_up_and_restored(int seed) => RunAsync(() =>
     {
         EnableStackBackups();
@@ -212,6 +213,14 @@ public sealed partial class An_operator_storm
             Change(newer.Groups[1].Value, spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = newer.Groups[2].Value);
         }
 
+        Match choice = Regex.Match(advice, @"several nodes have data in \S+: (.*)\. Choose one: swarmctl service update shop_(\w+)");
+        if (choice.Success && UploadsWereRenamedWithoutReplicas())
+        {
+            string home = HomeOf(StormStack.Directory, StormStack.FilesPath);
+            Assert.Contains(home, choice.Groups[1].Value, StringComparison.Ordinal);
+            Change(choice.Groups[2].Value, spec => spec.Annotations.Labels[SkepLabels.BindNode.Name] = home);
+        }
+
         foreach (Match old in Regex.Matches(advice, @"delete that first: swarmctl volume rm (\S+) --node (\w+)"))
         {
             IgnoreRefusal(() => RemoveCopy(old.Groups[1].Value, old.Groups[2].Value));
@@ -228,6 +237,11 @@ public sealed partial class An_operator_storm
             StartStack();
         }
     }
+
+    // The deployment then has nothing to stop, so the new service has no predecessor to follow. No other rename may need a choice.
+    private bool UploadsWereRenamedWithoutReplicas() => Cluster.Store.CaptureLists().List<Service>().Any(service =>
+        HostBinds.NodeOf(service.Spec) is not null && service.Id != IdOf(_file.Uploads) && service.Spec.WantsNoTasks()
+        && !service.Spec.Annotations.Labels.ContainsKey(StackLabels.StoppedFor));
 
     private RemoveLocalVolumeResponse RemoveCopy(string volume, string node)
     {
